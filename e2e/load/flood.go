@@ -12,25 +12,25 @@ import (
 	"github.com/metapilot/metapilot/internal/overload/liststorm"
 )
 
-// futureRevision is a revision that no tenant reaches.
+// futureRevision is a resourceVersion far beyond any that a tenant's etcd will reach.
 const futureRevision = 1 << 50
 
-// Turned counts the outcomes of a flood's requests: admitted but timed out (Waited), rejected with 429 (Away), and any
-// other outcome (Failed).
+// FloodCounts counts the responses to Flood's requests. TimedOut is the expected 504 of a request that was admitted,
+// Rejected is a 429 from API Priority and Fairness, and Failed is any other status or a connection error.
 type Turned struct{ Waited, Away, Failed atomic.Int64 }
 
-// Flood sends concurrent lists at a future revision until the context ends, as clients do after a restore. The watch cache
-// blocks each for 3 seconds, so it occupies a Priority and Fairness seat but uses almost no CPU.
-func Flood(ctx context.Context, config *rest.Config, requests int) (*Turned, error) {
+// Flood saturates the API server's concurrency limit at almost no CPU cost. It starts clients that, until ctx ends, list
+// at a future resourceVersion. The server waits 3 seconds for that version, and then responds with 504.
+func Flood(ctx context.Context, config *rest.Config, clients int) (*Turned, error) {
 	config = rest.CopyConfig(config)
-	config.QPS, config.Timeout = -1, 0
+	config.QPS, config.Timeout = -1, 0 // no client-side rate limit or timeout
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, err
 	}
 	url := fmt.Sprintf("%s/api/v1/namespaces/%s/configmaps?resourceVersionMatch=NotOlderThan&resourceVersion=%d", config.Host, namespace, futureRevision)
 	counts := &Turned{}
-	for range requests {
+	for range clients {
 		go func() {
 			for ctx.Err() == nil {
 				switch code := status(ctx, client, url); code {
@@ -49,7 +49,7 @@ func Flood(ctx context.Context, config *rest.Config, requests int) (*Turned, err
 	return counts, nil
 }
 
-// status returns the HTTP status of a request, or 0 if it failed.
+// getStatusCode sends a GET request, and returns its HTTP status code, or 0 if there is no complete response.
 func status(ctx context.Context, client *http.Client, url string) int {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 type (
 	// Target selects the component whose memory a storm fills.
 	Target = liststorm.Target
-	// Told counts the successful and failed requests of a storm so far.
+	// StormCounts counts the successful and failed requests of a storm so far.
 	Told = liststorm.Counts
 )
 

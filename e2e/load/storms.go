@@ -60,17 +60,17 @@ func syncInformers(ctx context.Context, client *http.Client, host string) error 
 
 // readInitialEvents reads a watch stream up to the bookmark that ends its initial events, without decoding it.
 func readInitialEvents(body io.Reader) error {
-	end := []byte(metav1.InitialEventsAnnotationKey)
+	marker := []byte(metav1.InitialEventsAnnotationKey)
 	for buffer, kept := make([]byte, 64<<10), 0; ; {
 		n, err := body.Read(buffer[kept:])
 		read := buffer[:kept+n]
-		if bytes.Contains(read, end) {
+		if bytes.Contains(read, marker) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		kept = copy(buffer, read[max(0, len(read)-len(end)):])
+		kept = copy(buffer, read[max(0, len(read)-len(marker)):]) // The marker may span two reads.
 	}
 }
 

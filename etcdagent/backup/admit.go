@@ -44,13 +44,13 @@ func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replic
 	if s.head.Timeline == "" || s.head.ClusterID != mark.ClusterID {
 		return false, s.claim(ctx, s.head.Diverged)
 	}
-	found, err := s.compareHistory(ctx, catalog, mark)
+	relation, err := s.compareHistory(ctx, catalog, mark)
 	if err != nil {
 		return false, err
 	}
 	// A member that restarts without data keeps its cluster ID. The divergence is recorded in the head, because it can
 	// no longer be detected once the new history is longer than the backup's and has been compacted.
-	diverged := found == historyDiffers || s.head.Diverged && found != historyMatches
+	diverged := relation == historyDiffers || s.head.Diverged && relation != historyMatches
 	if !diverged || !s.head.Diverged {
 		if err := s.claim(ctx, diverged); err != nil {
 			return false, err
@@ -60,7 +60,7 @@ func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replic
 		return false, mismatch(fmt.Sprintf("etcd is at revision %d, and its history is not the one that was backed up "+
 			"to revision %d", mark.Revision, s.head.Revision))
 	}
-	return found != historyUnknown && mark.Revision-s.head.Revision <= maxBacklog, nil
+	return relation != historyUnknown && mark.Revision-s.head.Revision <= maxBacklog, nil
 }
 
 func mismatch(problem string) error {

@@ -28,7 +28,7 @@ type session struct {
 	// liveHash is the last HashKV result between snapshots, which is written to the next delta.
 	liveHash     atomic.Pointer[format.Checkpoint]
 	snapshotting atomic.Bool
-	// spooling is true while the storage does not accept the deltas.
+	// storageUnreachable is true while the upload of a delta is being retried.
 	spooling atomic.Bool
 
 	// headMu serializes writes of the head, and guards the fields below.
@@ -147,7 +147,7 @@ func (s *session) connect(ctx context.Context) (err error) {
 	return nil
 }
 
-// state returns the head and the manifest of its snapshot.
+// headAndManifest returns the head and the manifest of its snapshot.
 func (s *session) state() (format.Head, format.Manifest) {
 	s.headMu.Lock()
 	defer s.headMu.Unlock()

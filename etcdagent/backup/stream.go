@@ -53,7 +53,7 @@ type streamer struct {
 	// hasNonRoutine is true if the segment has a change for which isRoutine is false.
 	hasNonRoutine bool
 
-	// lastCut is when an upload was last queued, and cutUntil what position.Until was then.
+	// lastQueuedAt is when an upload was last queued, and queuedUntil what position.Until was then.
 	cutUntil                       time.Time
 	lastCut, lastUpload, lastEvent time.Time
 }
@@ -184,8 +184,8 @@ func (r *streamer) confirmMarks() (advanced bool) {
 	return advanced
 }
 
-// cutIsDue reports whether to end the current delta. It prefers the moment when a mark has just been confirmed, because
-// the delta's time is then the most recent.
+// shouldEndDelta reports whether to end the current delta. It prefers the moment when a mark has just been confirmed,
+// because the delta's time is then the most recent.
 func (r *streamer) cutIsDue(confirmed bool) bool {
 	interval, elapsed := r.options.DeltaInterval, time.Since(r.lastCut)
 	if confirmed {

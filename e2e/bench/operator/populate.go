@@ -135,20 +135,20 @@ func (r *benchRun) checkTenant(ctx context.Context, i int) error {
 	}
 	// A profile becomes Ready about three minutes after its containers have started, with the first CPU sample that counts.
 	for i := range profiles.Items {
-		if problem := notReadyReason(&profiles.Items[i]); problem != "" {
-			return fmt.Errorf("WorkloadProfile %s is not Ready: %s", profiles.Items[i].Name, problem)
+		if reason := notReadyReason(&profiles.Items[i]); reason != "" {
+			return fmt.Errorf("WorkloadProfile %s is not Ready: %s", profiles.Items[i].Name, reason)
 		}
 	}
 	return nil
 }
 
 func (r *benchRun) awaitReady(ctx context.Context, object client.Object) error {
-	var problem error
+	var lastErr error
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, r.stall, true, func(ctx context.Context) (bool, error) {
-		problem = r.checkReady(ctx, object)
-		return problem == nil, nil
+		lastErr = r.checkReady(ctx, object)
+		return lastErr == nil, nil
 	})
-	return errors.Join(err, problem)
+	return errors.Join(err, lastErr)
 }
 
 // checkReady reads an object from the cache, and returns an error unless it is Ready.
@@ -156,8 +156,8 @@ func (r *benchRun) checkReady(ctx context.Context, object client.Object) error {
 	if err := r.cache.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
 		return err
 	}
-	if problem := notReadyReason(object); problem != "" {
-		return fmt.Errorf("%T %s is not Ready: %s", object, object.GetName(), problem)
+	if reason := notReadyReason(object); reason != "" {
+		return fmt.Errorf("%T %s is not Ready: %s", object, object.GetName(), reason)
 	}
 	return nil
 }

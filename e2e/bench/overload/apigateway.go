@@ -43,13 +43,13 @@ type apiBench struct {
 	admin, storm, bystander, unproxied caller
 }
 
-func apiGatewayRows(ctx context.Context, with programs, version string, brief bool) (rows []bench.Row, err error) {
+func apiGatewayRows(ctx context.Context, paths programs, version string, brief bool) (rows []bench.Row, err error) {
 	b := &apiBench{version: version, phase: 8 * time.Second, objects: 1000}
 	if brief {
 		b.phase, b.objects = time.Second, 100
 	}
 	defer b.Close()
-	if err := b.prepare(ctx, with); err != nil {
+	if err := b.prepare(ctx, paths); err != nil {
 		return nil, err
 	}
 	for _, measure := range []func(context.Context) (bench.Row, error){b.getOverhead, b.readCache, b.bystanderLatency, b.memory} {
@@ -63,8 +63,8 @@ func apiGatewayRows(ctx context.Context, with programs, version string, brief bo
 	return rows, nil
 }
 
-func (b *apiBench) prepare(ctx context.Context, with programs) error {
-	if err := b.start(ctx, with); err != nil {
+func (b *apiBench) prepare(ctx context.Context, paths programs) error {
+	if err := b.start(ctx, paths); err != nil {
 		return err
 	}
 	var errs [4]error

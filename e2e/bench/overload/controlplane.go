@@ -29,7 +29,7 @@ type controlPlane struct {
 	storeURL, direct, viaGateway string
 }
 
-func (c *controlPlane) start(ctx context.Context, with programs) (err error) {
+func (c *controlPlane) start(ctx context.Context, paths programs) (err error) {
 	c.Group, err = process.NewGroup()
 	if err != nil {
 		return err
@@ -42,16 +42,16 @@ func (c *controlPlane) start(ctx context.Context, with programs) (err error) {
 	c.storeURL, c.direct, c.viaGateway = "http://"+process.FreeAddress(), "https://"+apiServer, "https://"+gateway
 	serving := []string{"--tls-cert-file=serving.crt", "--tls-private-key-file=serving.key", "--client-ca-file=ca.crt"}
 	if err := errors.Join(
-		c.Run("etcd", with.etcd, "--data-dir=data", "--unsafe-no-fsync", "--listen-client-urls="+c.storeURL,
+		c.Run("etcd", paths.etcd, "--data-dir=data", "--unsafe-no-fsync", "--listen-client-urls="+c.storeURL,
 			"--advertise-client-urls="+c.storeURL, "--listen-peer-urls=http://"+process.FreeAddress()),
-		c.Run("kube-apiserver", with.apiServer, append(serving, "--etcd-servers="+c.storeURL, "--bind-address=127.0.0.1", "--secure-port="+apiPort,
+		c.Run("kube-apiserver", paths.apiServer, append(serving, "--etcd-servers="+c.storeURL, "--bind-address=127.0.0.1", "--secure-port="+apiPort,
 			"--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
 			"--authorization-mode=RBAC", "--service-account-issuer=https://bench",
 			"--service-account-key-file=serving.crt", "--service-account-signing-key-file=serving.key",
 			"--requestheader-client-ca-file=proxy-ca.crt", "--requestheader-allowed-names=proxy",
 			"--requestheader-username-headers=X-Remote-User", "--requestheader-group-headers=X-Remote-Group",
 			"--requestheader-extra-headers-prefix=X-Remote-Extra-")...),
-		c.Run("gateway", with.gateway, append(serving, "--upstream="+c.direct, "--listen-address="+gateway, "--admin-address=",
+		c.Run("gateway", paths.gateway, append(serving, "--upstream="+c.direct, "--listen-address="+gateway, "--admin-address=",
 			"--proxy-client-cert-file=proxy.crt", "--proxy-client-key-file=proxy.key", "--rules-file=rules.json")...),
 	); err != nil {
 		return err

@@ -33,16 +33,16 @@ func run(ctx context.Context, o options) error {
 }
 
 func measurePart(ctx context.Context, o options, binaries, part string) ([]bench.Row, error) {
-	with := programs{
+	paths := programs{
 		etcd: filepath.Join(o.assets, "etcd"), apiServer: filepath.Join(o.assets, "kube-apiserver"),
 		gateway: filepath.Join(binaries, "api-gateway"),
 	}
 	switch part {
 	case "1.30":
-		with.apiServer = o.oldAPIServer
-		return apiGatewayRows(ctx, with, part, o.brief)
+		paths.apiServer = o.oldAPIServer
+		return apiGatewayRows(ctx, paths, part, o.brief)
 	case "1.36":
-		return apiGatewayRows(ctx, with, part, o.brief)
+		return apiGatewayRows(ctx, paths, part, o.brief)
 	case "etcd":
 		return etcdRows(ctx, o.assets, filepath.Join(binaries, "etcd-gateway"), o.brief)
 	case "oom":

@@ -93,7 +93,7 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 	return len(t.killed) - before, err
 }
 
-// killedPods counts the OOM kills in the pods' statuses, and returns the pods that have one.
+// recordOOMKills adds the OOM-killed containers to t.killed, and returns the names of their pods.
 func (t *stormTenant) killedPods(ctx context.Context) (names []string, _ error) {
 	var pods corev1.PodList
 	err := t.rig.List(ctx, &pods, client.InNamespace(t.podNamespace))

@@ -25,9 +25,9 @@ func newDataset(name string, series []trace.Series) *dataset {
 func (d *dataset) replay(build func() recommender) trace.Results {
 	all := make(trace.Results, len(d.series))
 	for i, s := range d.series {
-		by := build()
+		rec := build()
 		all[i] = trace.Score(s, warmUp, trace.Follow(func(sample int) float64 {
-			return by.addSample(singleReplica, model.CPU, s.Points[sample])
+			return rec.addSample(singleReplica, model.CPU, s.Points[sample])
 		}))
 	}
 	return all

@@ -47,9 +47,9 @@ func replayCandidates(sets []*dataset) (all []candidate) {
 // selectCandidate returns the candidate with the lowest cost relative to tuned VPA, among those that come closest to
 // the targets for exceedance and changes. It ignores the series with index leftOut in the dataset leftOutSet.
 func selectCandidate(sets []*dataset, candidates []candidate, leftOutSet, leftOut int) (best candidate) {
-	var bestMiss, bestCost float64
+	var bestExcess, bestCost float64
 	for n, c := range candidates {
-		var miss, cost float64
+		var excess, cost float64
 		for i, d := range sets {
 			skip := trace.NoSeries
 			if i == leftOutSet {
@@ -60,11 +60,11 @@ func selectCandidate(sets []*dataset, candidates []candidate, leftOutSet, leftOu
 				continue // The set has no other series.
 			}
 			_, tuned := d.vpa.Tuned(ours.Exceed, skip)
-			miss += max(0, ours.Exceed-maxExceedPercent) + max(0, ours.Changes-d.vpa.Results(vpa.Default).Without(skip).Total().Changes)
+			excess += max(0, ours.Exceed-maxExceedPercent) + max(0, ours.Changes-d.vpa.Results(vpa.Default).Without(skip).Total().Changes)
 			cost += ours.Requested / tuned.Requested
 		}
-		if n == 0 || miss < bestMiss || miss == bestMiss && cost < bestCost {
-			best, bestMiss, bestCost = c, miss, cost
+		if n == 0 || excess < bestExcess || excess == bestExcess && cost < bestCost {
+			best, bestExcess, bestCost = c, excess, cost
 		}
 	}
 	return best

@@ -100,7 +100,7 @@ func (s listStorm) awaitRescue(ctx context.Context, r *rig, config *rest.Config,
 	}
 	var outage outageMeter
 	into.failure = "no rescue was decided"
-	for quiet, answered := time.Now(), int64(0); ctx.Err() == nil; {
+	for stableSince, answered := time.Now(), int64(0); ctx.Err() == nil; {
 		outage.sample(func() error {
 			_, err := bystander.CoreV1().Namespaces().Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
 			return err
@@ -111,10 +111,10 @@ func (s listStorm) awaitRescue(ctx context.Context, r *rig, config *rest.Config,
 			continue
 		}
 		into.failure = "it did not recover"
-		if last := slices.MaxFunc([]time.Time{outage.lastFailed, records[len(records)-1].Spec.DecidedAt.Time}, time.Time.Compare); last.After(quiet) {
-			quiet, answered = last, lists.Answered.Load()
+		if last := slices.MaxFunc([]time.Time{outage.lastFailed, records[len(records)-1].Spec.DecidedAt.Time}, time.Time.Compare); last.After(stableSince) {
+			stableSince, answered = last, lists.Answered.Load()
 		}
-		if time.Since(quiet) >= stablePeriod && lists.Answered.Load() > answered {
+		if time.Since(stableSince) >= stablePeriod && lists.Answered.Load() > answered {
 			into.failure = ""
 			break
 		}

@@ -43,7 +43,7 @@ func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample 
 // it.
 func replayWith(source replay.Recommender, recommender *profile, w *workload, down v1alpha1.ModeType, observe observer) []sample {
 	var current sample
-	var need replay.Demand
+	var demand replay.Demand
 	interval, layers, windows := w.cpu.Interval(), policyLayers(down), calendar.New()
 	now := w.cpu.Points[0].At.Add(-interval)
 	run := replay.New(w.component, replay.Config{
@@ -54,17 +54,17 @@ func replayWith(source replay.Recommender, recommender *profile, w *workload, do
 			maintenance, _ := windows.Maintenance(layers, at)
 			return maintenance
 		},
-		Tell: func(at time.Time, p *model.Plan) {
+		Tell: func(at time.Time, p *model.Plan) { // called for each recorded decision
 			if p.Acts() && p.To != p.From {
 				current.changes++
 			}
 			if observe != nil {
-				observe(at, p, need, &recommender.status)
+				observe(at, p, demand, &recommender.status)
 			}
 		},
 	})
 	advance := func(until time.Time) {
-		step := run.Advance(until.Sub(now), need)
+		step := run.Advance(until.Sub(now), demand)
 		now, current.kills, current.restarts = until, current.kills+step.Kills, current.restarts+step.Restarts
 	}
 	samples := make([]sample, len(w.cpu.Points))
@@ -72,18 +72,18 @@ func replayWith(source replay.Recommender, recommender *profile, w *workload, do
 		current = sample{}
 		switch begin := p.At.Add(-interval); {
 		case w.wakes(i, interval):
-			need = replay.Demand{Asleep: true}
+			demand = replay.Demand{Asleep: true}
 			recommender.sleep(now, begin)
 			advance(begin)
 		case begin.Sub(now) >= interval: // At least one sample is missing.
-			need = replay.Demand{Unknown: true}
+			demand = replay.Demand{Unknown: true}
 			advance(begin)
 		}
 		if w.starts(i, interval) {
 			recommender.start(now)
 		}
 		current.requests, current.meanCPU = run.Size().Requests, recommender.status.CPU.Mean
-		need = replay.Demand{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}
+		demand = replay.Demand{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}
 		advance(p.At)
 		current.recommendedCPU = recommender.status.CPU.Target
 		samples[i] = current

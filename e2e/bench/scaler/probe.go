@@ -36,10 +36,10 @@ func probe(ctx context.Context, config *rest.Config) *prober {
 }
 
 func (p *prober) run(ctx context.Context, client *kubernetes.Clientset) {
-	good := time.Now()
+	previousEnd := time.Now()
 	for ctx.Err() == nil {
-		bounded, cancel := context.WithTimeout(ctx, probeTimeout)
-		_, err := client.CoreV1().Namespaces().Get(bounded, "kube-system", metav1.GetOptions{})
+		requestCtx, cancel := context.WithTimeout(ctx, probeTimeout)
+		_, err := client.CoreV1().Namespaces().Get(requestCtx, "kube-system", metav1.GetOptions{})
 		cancel()
 		if ctx.Err() != nil {
 			return
@@ -47,9 +47,9 @@ func (p *prober) run(ctx context.Context, client *kubernetes.Clientset) {
 		p.sent++
 		if now := time.Now(); err != nil {
 			p.failed++
-			p.down += now.Sub(good)
+			p.down += now.Sub(previousEnd)
 		}
-		good = time.Now()
+		previousEnd = time.Now()
 		time.Sleep(100 * time.Millisecond)
 	}
 }

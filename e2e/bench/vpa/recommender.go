@@ -71,19 +71,19 @@ func (v *Recommender) pod(name string) *vpamodel.ContainerState {
 	return v.pods[name]
 }
 
-// See records a pod's usage, in millicores or bytes.
+// AddSample records a pod's usage, in millicores or bytes.
 func (v *Recommender) See(pod string, r model.Resource, at time.Time, amount float64) {
 	v.pod(pod).AddSample(&vpamodel.ContainerUsageSample{MeasureStart: at, Usage: vpamodel.ResourceAmount(amount), Resource: names[r]})
 }
 
-// SeeFor records CPU usage that lasted for an interval. VPA expects a sample every minute, and its bounds narrow with
-// their number, so this one counts once for each minute.
+// AddCPUInterval records CPU usage that lasted for an interval. VPA expects a sample every minute, and its bounds narrow
+// with the number of samples, so this one counts once for each minute.
 func (v *Recommender) SeeFor(interval time.Duration, pod string, at time.Time, cpu float64) {
 	v.See(pod, model.CPU, at, cpu)
 	v.total.TotalSamplesCount += max(0, int(interval/time.Minute)-1)
 }
 
-// Killed records an OOM kill of a pod with the given memory request. VPA ignores a kill that it considers too old.
+// RecordOOMKill records an OOM kill of a pod with the given memory request. VPA ignores kills that are too old.
 func (v *Recommender) Killed(pod string, at time.Time, requested float64) {
 	_ = v.pod(pod).RecordOOM(at, vpamodel.ResourceAmount(requested))
 }

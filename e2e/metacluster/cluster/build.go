@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
-// build makes all components, one after another: each build uses every core.
+// build is the step of "metacluster up" that builds all components, one at a time because each uses every core.
 func (u *upping) build(ctx context.Context) (err error) {
 	if u.built, err = Build(ctx, u.store, u.r, names()...); err != nil {
 		return err
@@ -28,11 +28,11 @@ func (u *upping) build(ctx context.Context) (err error) {
 	if len(u.tenants) == 0 {
 		return nil
 	}
-	tunnel, err := BuildVersion(ctx, u.store, u.r, component.KonnectivityServer, "")
+	konnectivity, err := BuildVersion(ctx, u.store, u.r, component.KonnectivityServer, "")
 	if err != nil {
 		return err
 	}
-	u.tenants = append(u.tenants, tunnel)
+	u.tenants = append(u.tenants, konnectivity)
 	if slices.Contains(u.TenantVersions, component.NextVersion) {
 		etcd, err := BuildVersion(ctx, u.store, u.r, component.Etcd, component.NewestEtcdVersion)
 		if err != nil {
@@ -43,7 +43,7 @@ func (u *upping) build(ctx context.Context) (err error) {
 	return u.locateAddons()
 }
 
-// locateAddons names the images that only tenants' worker nodes run. StartWorker builds them.
+// locateAddons records the images that only tenants' worker nodes run. StartWorker builds them later.
 func (u *upping) locateAddons() error {
 	for _, c := range component.All() {
 		forTenant := c.Name == component.KubeProxy && slices.Contains(u.TenantVersions, c.Version)
@@ -58,7 +58,7 @@ func (u *upping) locateAddons() error {
 	return nil
 }
 
-// names are the components of every meta cluster.
+// names returns the names of the components that every meta cluster needs.
 func names() []string {
 	return []string{
 		component.Pause, component.Workload, component.Kubernetes, component.Etcd, component.CoreDNS, component.MetricsServer,
@@ -66,7 +66,7 @@ func names() []string {
 	}
 }
 
-// Build makes the named components in their default versions, and shows the progress.
+// Build builds the named components at their default versions, and reports the progress.
 func Build(ctx context.Context, store component.Store, r *progress.Reporter, names ...string) (map[string]component.Built, error) {
 	all := map[string]component.Built{}
 	for _, name := range names {
@@ -81,7 +81,7 @@ func Build(ctx context.Context, store component.Store, r *progress.Reporter, nam
 	return all, nil
 }
 
-// BuildVersion makes one component in a version; the default one if it is empty.
+// BuildVersion builds one component at the given version, or at its default version if version is empty.
 func BuildVersion(ctx context.Context, store component.Store, r *progress.Reporter, name, version string) (component.Built, error) {
 	c, err := component.Find(name, version)
 	if err != nil {
@@ -96,11 +96,11 @@ func buildOne(ctx context.Context, store component.Store, r *progress.Reporter, 
 	if err != nil {
 		return b, err
 	}
-	usually := c.Usually
+	expectedDuration := c.Usually
 	if cached {
-		usually = ""
+		expectedDuration = ""
 	}
-	err = r.Step(title, usually, func() (string, error) {
+	err = r.Step(title, expectedDuration, func() (string, error) {
 		b, err = store.Build(ctx, c, filepath.Join(store.Root, "logs", c.Name+"-"+c.Version+".log"))
 		if cached {
 			return "cached", err

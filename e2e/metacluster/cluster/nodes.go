@@ -76,8 +76,8 @@ func (c *Cluster) unusedNode(parts []supervisor.Part) (network.Node, error) {
 	return network.Node{}, fmt.Errorf("at most %d nodes can be added to the meta cluster", network.MaxAddedNodes)
 }
 
-// prepareNode writes a node's files and returns its parts, which run the programs of the first node. The kubelet is
-// held until the images are there.
+// prepareNode writes a node's files, and returns its parts: the processes that the supervisor runs for it. They use the
+// first node's binaries. The kubelet is Held, which keeps it stopped until AddNode has copied the images.
 func (c *Cluster) prepareNode(node network.Node, running []supervisor.Part, memory int64) ([]supervisor.Part, error) {
 	total, err := machine.Memory()
 	if err != nil {
@@ -133,7 +133,7 @@ func (c *Cluster) copyImages(ctx context.Context, from, to string, images []stri
 	return nil
 }
 
-// RemoveNode switches a node of AddNode off, and deletes its disk and its Node.
+// RemoveNode stops a node that AddNode has created, and deletes its disk and its Node object.
 func (c *Cluster) RemoveNode(ctx context.Context, name string) error {
 	added := network.Nodes(len(c.Nodes) + network.MaxAddedNodes)[len(c.Nodes):]
 	if !slices.ContainsFunc(added, func(n network.Node) bool { return n.Name == name }) {

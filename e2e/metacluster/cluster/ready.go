@@ -11,10 +11,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// leaseFresh is more than twice the time between two renewals (client-go's leader election: every 2 s).
+// maxLeaseAge is how recently a live leader must have renewed its Lease. client-go renews every 2 seconds.
 const leaseFresh = 5 * time.Second
 
-// awaitReady returns when a user can work: nodes, DNS, volumes and metrics.
+// awaitReady is the step of "metacluster up" that waits until all readiness checks pass.
 func (u *upping) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("not ready after %s; see metacluster status and the logs in %s", startLimit, u.cluster.Logs()))
 	defer cancel()
@@ -33,7 +33,7 @@ func (u *upping) awaitReady(ctx context.Context) error {
 	return nil
 }
 
-// check is one thing that has to be so before a user can work.
+// check is one readiness condition of the meta cluster.
 type check struct {
 	name  string
 	ready func(context.Context, *kubernetes.Clientset) (ok bool, why string)
@@ -48,8 +48,8 @@ func (c *Cluster) checks() []check {
 	}
 }
 
-// leadersFresh wants leases that were renewed just now by who runs now. After a crash the next leader waits until the lease of the dead one
-// is over; until then no pod is made or placed, whatever the API answers.
+// leadersFresh reports whether the running controller manager and scheduler have recently renewed their Leases. After a
+// crash, they create and schedule no pods until the previous leader's Lease has expired.
 func (c *Cluster) leadersFresh(ctx context.Context, client *kubernetes.Clientset) (bool, string) {
 	started, err := c.startTimes()
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *Cluster) leadersFresh(ctx context.Context, client *kubernetes.Clientset
 	return true, ""
 }
 
-// nodesReady wants of each node that its kubelet has said so since it runs: after a power failure the API still holds what the last one said.
+// nodesReady reports whether each node's running kubelet has reported Ready. An older status may predate a crash.
 func (c *Cluster) nodesReady(ctx context.Context, client *kubernetes.Clientset) (bool, string) {
 	nodes, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{Limit: 500})
 	if err != nil {
@@ -90,7 +90,7 @@ func (c *Cluster) nodesReady(ctx context.Context, client *kubernetes.Clientset) 
 	return ready == len(c.Nodes), fmt.Sprintf("%d of %d nodes are Ready", ready, len(c.Nodes))
 }
 
-// startTimes are those of the parts that run.
+// startTimes returns the start time of each running process of the meta cluster, by name.
 func (c *Cluster) startTimes() (map[string]time.Time, error) {
 	status, err := c.files.ReadStatus()
 	started := map[string]time.Time{}
@@ -102,7 +102,7 @@ func (c *Cluster) startTimes() (map[string]time.Time, error) {
 	return started, err
 }
 
-// saidReady is whether the node was reported Ready since a time; never, if the time is not known.
+// reportedReadySince reports whether the node is Ready with a heartbeat at or after since, which must be non-zero.
 func saidReady(n corev1.Node, since time.Time) bool {
 	for _, condition := range n.Status.Conditions {
 		if condition.Type == corev1.NodeReady {
@@ -112,12 +112,12 @@ func saidReady(n corev1.Node, since time.Time) bool {
 	return false
 }
 
-// notBefore compares with a time of the API, which has whole seconds.
+// notBefore reports whether since is set and t is not before it. API timestamps have only whole seconds.
 func notBefore(t metav1.Time, since time.Time) bool {
 	return !since.IsZero() && !t.Time.Before(since.Truncate(time.Second))
 }
 
-// podsReady looks at the pods of kube-system.
+// podsReady reports whether the add-ons are available, and no pod in kube-system has a status from before a reboot.
 func (c *Cluster) podsReady(ctx context.Context, client *kubernetes.Clientset) (bool, string) {
 	if ok, why := c.addonsAvailable(ctx, client); !ok {
 		return false, why
@@ -139,7 +139,7 @@ func (c *Cluster) podsReady(ctx context.Context, client *kubernetes.Clientset) (
 	return true, ""
 }
 
-// startedSince is whether no container of the pod is said to run since before its node started: such a status is from before a power failure.
+// startedSince reports whether all of the pod's running containers started at or after since.
 func startedSince(p corev1.Pod, since time.Time) bool {
 	for _, container := range p.Status.ContainerStatuses {
 		if running := container.State.Running; running != nil && !notBefore(running.StartedAt, since) {
@@ -165,7 +165,7 @@ func (c *Cluster) addonsAvailable(ctx context.Context, client *kubernetes.Client
 		dns.Status.AvailableReplicas, *dns.Spec.Replicas, volumes.Status.NumberReady, len(c.Nodes))
 }
 
-// metricsReady asks the aggregated API through the API server, the way kubectl top does.
+// metricsReady reports whether the metrics API, which kubectl top uses, has the usage of every node.
 func (c *Cluster) metricsReady(ctx context.Context, client *kubernetes.Clientset) (bool, string) {
 	raw, err := client.RESTClient().Get().AbsPath("/apis/metrics.k8s.io/v1beta1/nodes").DoRaw(ctx)
 	if err != nil {

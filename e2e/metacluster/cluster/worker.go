@@ -18,12 +18,12 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/wholefile"
 )
 
-// Worker is a machine beside the meta cluster that can join a tenant.
+// Worker is a simulated machine outside the meta cluster that can join a tenant as a node.
 type Worker struct {
 	network.Worker
 	cluster *Cluster
 	config  part.Config
-	path    string // PATH inside
+	path    string // value of PATH for commands on the worker
 }
 
 // StartWorker starts a machine with containerd, the kubeadm and kubelet of a Kubernetes version, and the images of
@@ -84,7 +84,7 @@ func (c *Cluster) workerImages(ctx context.Context, store component.Store, r *pr
 	return images, nil
 }
 
-// addTo gives the worker the first free place, and writes its files.
+// addTo assigns the first unused worker number, writes the worker's files, and appends its processes to parts.
 func (w *Worker) addTo(parts []supervisor.Part, kubelet string) ([]supervisor.Part, error) {
 	for i := 1; i <= network.MaxWorkers; i++ {
 		w.Worker = network.WorkerNumber(i)
@@ -93,22 +93,22 @@ func (w *Worker) addTo(parts []supervisor.Part, kubelet string) ([]supervisor.Pa
 			continue
 		}
 		set := part.RenderWorker(w.config, w.Worker, kubelet)
-		problem := os.MkdirAll(filepath.Join(folder, "log"), 0o755)
+		errs := os.MkdirAll(filepath.Join(folder, "log"), 0o755)
 		for path, text := range set.Files {
-			problem = errors.Join(problem, wholefile.Write(path, []byte(text), 0o700))
+			errs = errors.Join(errs, wholefile.Write(path, []byte(text), 0o700))
 		}
-		return append(parts, set.Parts...), problem
+		return append(parts, set.Parts...), errs
 	}
 	return nil, fmt.Errorf("all %d workers are in use; run make down", network.MaxWorkers)
 }
 
-// editParts changes what the supervisor runs.
+// editParts changes the list of processes (parts) that the supervisor runs, while it holds the cluster's lock.
 func (c *Cluster) editParts(edit func([]supervisor.Part) ([]supervisor.Part, error)) error {
-	guard, err := lock()
+	lockFile, err := lock()
 	if err != nil {
 		return err
 	}
-	defer guard.Close()
+	defer lockFile.Close()
 	parts, err := c.files.ReadParts()
 	if err != nil {
 		return err
@@ -136,7 +136,7 @@ func (w *Worker) SetPodCIDR(pods netip.Prefix) error {
 	return wholefile.Write(path, []byte(content), 0o600)
 }
 
-// Load imports an image, and gives it further names.
+// Load imports an image into the worker's containerd, and tags it with the given names.
 func (w *Worker) Load(ctx context.Context, image component.Built, names ...string) error {
 	if _, err := w.cluster.load(ctx, w.Name, []component.Built{image}); err != nil || len(names) == 0 {
 		return err

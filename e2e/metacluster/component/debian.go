@@ -14,10 +14,10 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/logtail"
 )
 
-// rootFolder holds what the image of a component has beside its program: the C library of one that comes from Debian.
+// rootFolder is the build subdirectory with an image's files other than its binary, such as the C library.
 const rootFolder = "root"
 
-// fetch takes the component's program out of Debian's packages instead of compiling it. Nothing is installed.
+// fetch extracts the component's binary and libraries from Debian packages. It installs nothing on the host.
 func (s Store) fetch(ctx context.Context, c Component, folder, log string) error {
 	tree := filepath.Join(folder, "tree")
 	defer os.RemoveAll(tree)
@@ -25,11 +25,11 @@ func (s Store) fetch(ctx context.Context, c Component, folder, log string) error
 		return err
 	}
 	root := filepath.Join(folder, rootFolder)
-	problem := errors.Join(os.Rename(filepath.Join(tree, "usr", "bin", c.Name), filepath.Join(folder, c.Name)), os.MkdirAll(filepath.Join(root, "usr"), 0o755))
+	errs := errors.Join(os.Rename(filepath.Join(tree, "usr", "bin", c.Name), filepath.Join(folder, c.Name)), os.MkdirAll(filepath.Join(root, "usr"), 0o755))
 	for _, libraries := range []string{"lib", "lib64", "usr/lib", "usr/lib64"} {
-		problem = errors.Join(problem, os.Rename(filepath.Join(tree, libraries), filepath.Join(root, libraries)))
+		errs = errors.Join(errs, os.Rename(filepath.Join(tree, libraries), filepath.Join(root, libraries)))
 	}
-	return problem
+	return errs
 }
 
 // unpack downloads Debian packages and extracts them into a folder. /bin and /lib are links into /usr there, so it does not
@@ -57,7 +57,7 @@ for package in *.deb; do dpkg-deb --fsys-tarfile "$package" | tar -x --keep-dire
 	return nil
 }
 
-// addRoot adds what lies beside the program.
+// addRoot writes the files of rootFolder, if it exists, to an image layer with fixed owners and timestamps.
 func (b Built) addRoot(w *tar.Writer) error {
 	root := filepath.Join(b.Dir, rootFolder)
 	if _, err := os.Stat(root); errors.Is(err, fs.ErrNotExist) {

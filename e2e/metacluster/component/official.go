@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// APIServer names the image of Kubernetes whose binary has a file capability. It is not built on its own.
+// APIServer is the name of the kube-apiserver image, which is derived from the Kubernetes build; see APIServerImage.
 const APIServer = "kube-apiserver"
 
-// officialSuffix ends the tags of images with the official layout. Change it with that layout: unlike imageLayout, it
-// causes no new build.
+// officialSuffix is the tag suffix of images that imitate those of registry.k8s.io. Change it whenever their layout
+// changes. Unlike a change of imageLayout, that does not rebuild the binaries.
 const officialSuffix = "-r1"
 
 // layout is where an image has its binary and how it runs it.
@@ -23,8 +23,8 @@ type layout struct {
 	xattrs  map[string]string // PAX records of the binary
 }
 
-// APIServerImage is a build of Kubernetes as the image of kube-apiserver. A file capability belongs to the file, so
-// the other programs of the multi-call binary need an image without it.
+// APIServerImage returns the kube-apiserver image for a Kubernetes build. All Kubernetes components share one binary,
+// but only kube-apiserver's copy may have a file capability, so it needs its own image.
 func (b Built) APIServerImage() Built {
 	b.Name, b.Programs = APIServer, nil
 	return b
@@ -51,7 +51,7 @@ func (b Built) layout() layout {
 
 const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// plainLayout has the binary at the top.
+// plainLayout returns the layout of all other images, which have the binary in the root directory.
 func (b Built) plainLayout() layout {
 	l := layout{config: v1.Config{Entrypoint: []string{"/" + b.Name}, User: nobody, Env: []string{"PATH=/"}}}
 	switch {

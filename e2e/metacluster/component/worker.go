@@ -46,7 +46,7 @@ func konnectivity(name, program string) Component {
 	}
 }
 
-// kubeProxyRoot has iptables, as the official image does.
+// kubeProxyRoot returns the root file system of the kube-proxy image. Like the official one, it includes iptables.
 func kubeProxyRoot() *Root {
 	root := &Root{
 		Packages: []string{
@@ -80,9 +80,9 @@ func conformanceComponents() []Component {
 
 // upstreamTests are the parts of the conformance tests that come with a Kubernetes version.
 func upstreamTests(version, modFile string) []Component {
-	upstream := func(name, pkg, usually string) Component {
+	upstream := func(name, pkg, buildTime string) Component {
 		c := kubernetes(version, modFile, nil)
-		c.Name, c.Folder, c.Package, c.Programs, c.Usually = name, Conformance, pkg, nil, usually
+		c.Name, c.Folder, c.Package, c.Programs, c.Usually = name, Conformance, pkg, nil, buildTime
 		return c
 	}
 	tests := upstream(Conformance, "k8s.io/kubernetes/test/e2e", "5 min")
@@ -94,7 +94,7 @@ func upstreamTests(version, modFile string) []Component {
 	return []Component{tests, agnhost, sample, upstream(Ginkgo, "github.com/onsi/ginkgo/v2/ginkgo", "30 s")}
 }
 
-// shellRoot has BusyBox, and runs the command by default.
+// shellRoot returns an image's root file system with BusyBox, and the given default command.
 func shellRoot(command ...string) *Root {
 	root := &Root{Packages: []string{"busybox-static"}, Links: map[string]string{}, Cmd: command}
 	for _, applet := range []string{"sh", "cat", "echo", "ls", "sleep", "test", "true", "false"} {

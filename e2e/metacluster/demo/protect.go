@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 )
 
-// culprit is the user agent of the storm, without its version.
+// stormUserAgent is the user agent, without its version, of the client that overloads the tenant with lists.
 const culprit = "careless-dashboard/"
 
 // refill creates the first storm's Events again if they have expired, which they do after an hour.
@@ -31,12 +31,12 @@ func (d *demonstration) refill(ctx context.Context) error {
 	return load.Fill(ctx, config, load.Etcd, objects, size)
 }
 
-// enableGateway waits until the only API server pod has a gateway.
+// enableGateway turns on the tenant's API gateway, and waits for the rollout.
 func (d *demonstration) enableGateway(ctx context.Context) (string, error) {
 	if all, err := d.records(ctx); err != nil || slices.ContainsFunc(all, isVerifiedRule) {
 		return "skipped: already done for this tenant", err
 	}
-	if err := d.refill(ctx); err != nil { // A gateway would rightly take this for a storm of writes.
+	if err := d.refill(ctx); err != nil { // Do this first, or the gateway would see it as a write storm.
 		return "", err
 	}
 	_, err := d.c.RunKubectl(ctx, "--namespace", fleet, "patch", "tenantcluster", tenant, "--type=merge", "-p", `{"spec":{"apiGateway":{}}}`)

@@ -14,13 +14,13 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/wholefile"
 )
 
-// monitoring is the namespace of the shards.
+// monitoring is the namespace of the Prometheus shards.
 const monitoring = "monitoring"
 
-// asked is whether the demo goes on with Prometheus and kvass: that takes minutes more, and memory.
+// asked reports whether the user has enabled the demo's Prometheus and kvass steps, which need more time and memory.
 func asked() bool { return os.Getenv("DEMO_KVASS") == "1" }
 
-// scrape the tenant with two Prometheus shards, and let the recommender read from them.
+// scrape installs two Prometheus shards, waits until they scrape the tenant, and points the recommender at them.
 func (d *demonstration) scrape(ctx context.Context) error {
 	s, err := shards.Run(ctx, d.c, d.r, monitoring)
 	if err != nil {
@@ -44,7 +44,7 @@ func (d *demonstration) scrape(ctx context.Context) error {
 	return d.showShards(s, targets)
 }
 
-// components of a control plane.
+// components is the number of scrape jobs of a tenant: etcd, API server, controller manager and scheduler.
 const components = 4
 
 func allUp(targets []shards.Target) bool {
@@ -61,18 +61,18 @@ func allUp(targets []shards.Target) bool {
 const fromPrometheus = `[{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": ["--period=15s", "--status-period=30s",
 "--source=prometheus,metrics-server", "--prometheus-window=1m", "--prometheus-url=http://query.` + monitoring + `.svc:9090"]}]`
 
-// recommend by Prometheus first, and say what it knows from there of the tenant's API server.
+// switchRecommenderToPrometheus makes Prometheus the recommender's first source, and waits for a sample from it.
 func (d *demonstration) recommend(ctx context.Context) (string, error) {
 	if _, err := d.c.RunKubectl(ctx, "--namespace", "metapilot-system", "patch", "deployment", "workload-recommender", "--type=json", "-p", fromPrometheus); err != nil {
 		return "", err
 	}
-	home, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o", "jsonpath={.status.namespace}")
+	podNamespace, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o", "jsonpath={.status.namespace}")
 	if err != nil {
 		return "", err
 	}
 	sample := ""
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := d.c.RunKubectl(ctx, "--namespace", home, "get", "workloadprofiles", "-o", `jsonpath={range .items[*].status.sources[?(@.name=="prometheus")]}{.lastSample} {end}`)
+		out, err := d.c.RunKubectl(ctx, "--namespace", podNamespace, "get", "workloadprofiles", "-o", `jsonpath={range .items[*].status.sources[?(@.name=="prometheus")]}{.lastSample} {end}`)
 		sample, _, _ = strings.Cut(strings.TrimSpace(out), " ")
 		return err == nil && sample != "", fmt.Sprint(out, err)
 	})
@@ -98,7 +98,7 @@ func (d *demonstration) showShards(s *shards.Shards, targets []shards.Target) er
 	for _, t := range targets {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\n", t.Labels["job"], t.Labels["pod"], t.Shard, t.Health, t.Series)
 	}
-	_ = w.Flush() // a strings.Builder takes everything
+	_ = w.Flush() // Writing to a strings.Builder cannot fail.
 	d.r.Say("\nScrape targets of tenant %s's control plane at %s:\n%s", tenant, time.Now().Format(time.TimeOnly),
 		table.String())
 	d.r.Say(`Try next:

@@ -24,19 +24,19 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// What the storm makes of the tenant: 50 MB that every client scans again and again with a label selector.
+// In the demo's list storm, several clients repeatedly list 50 MB of objects with a label selector.
 const (
 	objects = liststorm.Objects
 	size    = liststorm.ObjectBytes
 	clients = liststorm.Clients
-	calm    = 20 * time.Second // without a failed list or a rescue, and the storm is survived
+	calm    = 20 * time.Second // time without failures or emergency scale-ups that counts as recovery
 	longest = 4 * time.Minute
 )
 
-// outage is a time in which the tenant did not answer.
+// outage is a period in which the tenant's API server was not ready.
 type outage struct{ from, to time.Time }
 
-// storm lists everything through the tenant's API until what dies of it has grown enough. A tenant that has been through one is left in peace.
+// storm overloads the tenant with lists until it has been scaled up enough to serve them. It runs once per tenant.
 func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if before, err := d.records(ctx); err != nil || slices.ContainsFunc(before, isRescue) {
 		return "skipped: already done for this tenant", err
@@ -45,80 +45,80 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	stormy, over := context.WithTimeout(ctx, timeout.Scale(longest))
-	defer over()
-	probed := make(chan []outage, 1)
+	stormCtx, stopStorm := context.WithTimeout(ctx, timeout.Scale(longest))
+	defer stopStorm()
+	outages := make(chan []outage, 1)
 	var unready atomic.Bool
-	go func() { probed <- probe(stormy, config, &unready) }()
+	go func() { outages <- probe(stormCtx, config, &unready) }()
 	if err := load.Fill(ctx, config, load.Etcd, objects, size); err != nil {
 		return "", err
 	}
-	told, err := load.Storm(stormy, config, load.EtcdScan, clients)
+	counts, err := load.Storm(stormCtx, config, load.EtcdScan, clients)
 	if err != nil {
 		return "", err
 	}
-	decisions, err := d.endure(stormy, told, &unready)
-	over()
-	d.outages = <-probed
+	decisions, err := d.endure(stormCtx, counts, &unready)
+	stopStorm()
+	d.outages = <-outages
 	return fmt.Sprintf("%d decisions", decisions), err
 }
 
-// isRescue reports whether an OOM kill or memory pressure called for the decision.
+// isRescue reports whether a record is an emergency scale-up, caused by an OOM kill or memory pressure.
 func isRescue(r v1alpha1.ScalingRecord) bool { return model.IsRescue(r.Spec.Source) }
 
-// endure prints each decision, and returns when a rescue was made and the storm's lists have been answered for a while
-// without a failure or another rescue.
-func (d *demonstration) endure(ctx context.Context, told *load.Told, unready *atomic.Bool) (said int, err error) {
-	quiet, rescued := time.Now(), false
-	var answered, failed int64 // when it became quiet
+// awaitRecovery prints each scaling decision, and returns their number. It waits for an emergency scale-up, and then
+// until the tenant has served lists for stablePeriod without a failure or another such scale-up.
+func (d *demonstration) endure(ctx context.Context, counts *load.Told, unready *atomic.Bool) (printed int, err error) {
+	stableSince, rescued := time.Now(), false
+	var answered, failed int64 // the storm's counts at stableSince
 	for ctx.Err() == nil {
-		all, err := d.records(ctx)
+		records, err := d.records(ctx)
 		if err != nil && ctx.Err() == nil {
-			return said, err
+			return printed, err
 		}
-		disturbed := told.Failed.Load() > failed || unready.Load()
-		for ; said < len(all); said++ {
-			disturbed, rescued = disturbed || isRescue(all[said]), rescued || isRescue(all[said])
-			d.r.Say("  %s: %s", all[said].Spec.Component, all[said].Spec.Reason)
+		disturbed := counts.Failed.Load() > failed || unready.Load()
+		for ; printed < len(records); printed++ {
+			disturbed, rescued = disturbed || isRescue(records[printed]), rescued || isRescue(records[printed])
+			d.r.Say("  %s: %s", records[printed].Spec.Component, records[printed].Spec.Reason)
 		}
 		if disturbed {
-			quiet, answered, failed = time.Now(), told.Answered.Load(), told.Failed.Load()
+			stableSince, answered, failed = time.Now(), counts.Answered.Load(), counts.Failed.Load()
 		}
-		if rescued && time.Since(quiet) > calm && told.Answered.Load() > answered {
-			return said, nil
+		if rescued && time.Since(stableSince) > calm && counts.Answered.Load() > answered {
+			return printed, nil
 		}
 		_ = sleep.For(ctx, time.Second)
 	}
-	return said, fmt.Errorf("the tenant did not recover from the LIST storm in time, "+
+	return printed, fmt.Errorf("the tenant did not recover from the LIST storm in time, "+
 		"or no emergency scale-up happened; see bin/metapilot -n %s explain %s", fleet, tenant)
 }
 
-// probe asks all the time, and returns when nobody answered.
-func probe(ctx context.Context, config *rest.Config, unready *atomic.Bool) (all []outage) {
+// recordOutages polls /readyz and keeps unready up to date. When ctx ends, it returns the outages that it has seen.
+func probe(ctx context.Context, config *rest.Config, unready *atomic.Bool) (outages []outage) {
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return nil
 	}
-	good := true
+	ready := true
 	for ctx.Err() == nil {
-		asked, cancel := context.WithTimeout(ctx, 3*time.Second)
-		begun := time.Now()
-		_, err := client.Discovery().RESTClient().Get().AbsPath("/readyz").DoRaw(asked)
+		requestCtx, cancel := context.WithTimeout(ctx, 3*time.Second)
+		start := time.Now()
+		_, err := client.Discovery().RESTClient().Get().AbsPath("/readyz").DoRaw(requestCtx)
 		cancel()
 		switch {
 		case ctx.Err() != nil:
-		case err != nil && good:
-			all, good = append(all, outage{from: begun}), false
-		case err == nil && !good:
-			all[len(all)-1].to, good = time.Now(), true
+		case err != nil && ready:
+			outages, ready = append(outages, outage{from: start}), false
+		case err == nil && !ready:
+			outages[len(outages)-1].to, ready = time.Now(), true
 		}
-		unready.Store(!good)
+		unready.Store(!ready)
 		_ = sleep.For(ctx, 100*time.Millisecond)
 	}
-	return all
+	return outages
 }
 
-// records of the tenant, oldest first.
+// records returns the tenant's ScalingRecords, oldest first.
 func (d *demonstration) records(ctx context.Context) ([]v1alpha1.ScalingRecord, error) {
 	out, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "scalingrecords", "-o", "json")
 	if err != nil {
@@ -133,48 +133,48 @@ func (d *demonstration) records(ctx context.Context) ([]v1alpha1.ScalingRecord, 
 }
 
 // shrink waits for a dry run that would lower a request. Nothing changes, because spec.mode.down defaults to DryRun.
-func (d *demonstration) shrink(ctx context.Context) (said string, err error) {
+func (d *demonstration) shrink(ctx context.Context) (summary string, err error) {
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		all, err := d.records(ctx)
 		for _, r := range all {
 			if r.Spec.Decision == v1alpha1.DecisionDown && r.Spec.DryRun && !equality.Semantic.DeepEqual(r.Spec.From.Requests, r.Spec.To.Requests) {
-				said = r.Spec.Component + " " + r.Spec.Reason
+				summary = r.Spec.Component + " " + r.Spec.Reason
 				return true, ""
 			}
 		}
 		return false, fmt.Sprintf("no scale-down among %d decisions; %v", len(all), err)
 	})
-	return said, err
+	return summary, err
 }
 
-// moment is a line of the timeline.
+// timelineEntry is one line of the printed timeline.
 type moment struct {
 	at        time.Time
 	who, what string
 }
 
-// timeline tells the story from the records, and from what a client saw.
+// timeline prints the scaling decisions and the API outages in chronological order.
 func (d *demonstration) timeline(ctx context.Context) error {
-	all, err := d.records(ctx)
+	records, err := d.records(ctx)
 	if err != nil {
 		return err
 	}
-	var moments []moment
-	for i := range all {
-		moments = append(moments, momentsOf(&all[i])...)
+	var entries []moment
+	for i := range records {
+		entries = append(entries, momentsOf(&records[i])...)
 	}
 	for _, o := range d.outages {
-		moments = append(moments, moment{o.from, "client", "API unavailable"})
+		entries = append(entries, moment{o.from, "client", "API unavailable"})
 		if !o.to.IsZero() {
-			moments = append(moments, moment{o.to, "client", fmt.Sprintf("API available again after %.1f s",
+			entries = append(entries, moment{o.to, "client", fmt.Sprintf("API available again after %.1f s",
 				o.to.Sub(o.from).Seconds())})
 		}
 	}
-	slices.SortStableFunc(moments, func(a, b moment) int { return a.at.Compare(b.at) })
+	slices.SortStableFunc(entries, func(a, b moment) int { return a.at.Compare(b.at) })
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(w, "TIME\tCOMPONENT\tEVENT")
-	for _, m := range moments {
+	for _, m := range entries {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", m.at.Format("15:04:05.0"), m.who, m.what)
 	}
 	w.Flush()
@@ -183,27 +183,27 @@ func (d *demonstration) timeline(ctx context.Context) error {
 }
 
 func momentsOf(r *v1alpha1.ScalingRecord) []moment {
-	var all []moment
-	who := r.Spec.Component
+	var entries []moment
+	component := r.Spec.Component
 	for _, e := range r.Spec.Evidence {
 		if e.Source == "oom" && e.At != nil && r.Spec.SignalAt != nil && e.At.Time.Equal(r.Spec.SignalAt.Time) {
-			all = append(all, moment{e.At.Time, who, "OOM kill of " + e.Pod + ": " + e.Says})
+			entries = append(entries, moment{e.At.Time, component, "OOM kill of " + e.Pod + ": " + e.Says})
 		}
 	}
 	decided := "decided: "
 	if r.Spec.DryRun {
 		decided = "decided (dry run): "
 	}
-	all = append(all, moment{r.Spec.DecidedAt.Time, who, decided + r.Spec.Reason})
+	entries = append(entries, moment{r.Spec.DecidedAt.Time, component, decided + r.Spec.Reason})
 	applied, effective := "new size written", "containers run with the new size"
 	if r.Spec.Rule != nil {
 		applied, effective = "rule written", "the gateway enforces the rule"
 	}
 	if at := r.Status.AppliedAt; at != nil {
-		all = append(all, moment{at.Time, who, applied})
+		entries = append(entries, moment{at.Time, component, applied})
 	}
 	if at := r.Status.EffectiveAt; at != nil {
-		all = append(all, moment{at.Time, who, effective})
+		entries = append(entries, moment{at.Time, component, effective})
 	}
-	return all
+	return entries
 }

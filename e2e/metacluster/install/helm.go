@@ -17,13 +17,13 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
-// Helm is its program, pointed at a cluster.
+// Helm runs the helm binary at the path Program against a cluster.
 type Helm struct {
 	Cluster *cluster.Cluster
 	Program string
 }
 
-// NewHelm builds the program if it is not there yet.
+// NewHelm returns a Helm for the cluster. It builds the helm binary unless that is cached.
 func NewHelm(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) (Helm, error) {
 	store, err := component.NewStore()
 	if err != nil {
@@ -33,10 +33,10 @@ func NewHelm(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) (Hel
 	return Helm{c, built[component.Helm].Path(component.Helm)}, err
 }
 
-// patience is how long Helm waits for programs; it is less than limit, so that Helm is the one who says what is missing.
+// helmTimeout is shorter than installTimeout, so that Helm times out first and reports what is not ready.
 var patience = timeout.Scale(90 * time.Second).String()
 
-// Upgrade installs a chart of the checkout, or brings what has changed. Fields that somebody else has set since, as kubectl scale does, are taken back.
+// Upgrade installs or upgrades a chart of the checkout. It overwrites changes by others, such as kubectl scale.
 func (h Helm) Upgrade(ctx context.Context, namespace, release, chart string, values map[string]any) error {
 	checkout, err := component.Checkout()
 	if err != nil {
@@ -79,7 +79,7 @@ func (h Helm) Uninstall(ctx context.Context, namespace, release string) error {
 	return nil
 }
 
-// command is a call of Helm that keeps nothing in the user's home.
+// command returns a helm command. For the local meta cluster, Helm's files go to the state directory, not to HOME.
 func (h Helm) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, h.Program, args...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+h.Cluster.Kubeconfig())

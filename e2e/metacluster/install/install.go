@@ -1,6 +1,6 @@
-// Package install puts Metapilot into a meta cluster: with Helm and the charts that users install, and images of what the checkout holds.
+// Package install installs Metapilot in a meta cluster, with its Helm charts and images built from the checkout.
 //
-// It owns the values of an installation for tries and tests. It never touches tenants.
+// It defines the chart values for demos and tests, and does not modify tenants.
 package install
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
-// Namespace is where Metapilot's own programs run.
+// Namespace is where Metapilot's controllers run.
 const Namespace = "metapilot-system"
 
 // NamespaceManifest creates Namespace.
@@ -25,10 +25,10 @@ kind: Namespace
 metadata: {name: ` + Namespace + `, labels: {pod-security.kubernetes.io/enforce: restricted}}
 `
 
-// limit is how long the API server may take; builds take what they take on this machine.
+// installTimeout limits the installation of the charts. Building the images has no timeout.
 var limit = timeout.Scale(2 * time.Minute)
 
-// Run installs what the checkout holds; run again it brings what has changed.
+// Run installs Metapilot from the checkout, or upgrades an existing installation.
 func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	h, err := NewHelm(ctx, c, r)
 	if err != nil {
@@ -53,10 +53,10 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	})
 }
 
-// programs are what is installed, each a Deployment of its name.
+// controllers are the names of Metapilot's controllers, and of their Deployments.
 var programs = []string{component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler}
 
-// Load builds the programs from the checkout, brings them into the nodes, and names their images in the cluster's.
+// Load builds Metapilot's images from the checkout, imports them into the nodes, and records them in c.Images.
 func Load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	store, err := component.NewStore()
 	if err != nil {
@@ -76,15 +76,15 @@ func Load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	return nil
 }
 
-// Values of an installation that scenarios stop, kill and watch: one pod of each program, and a recommender that does not let them wait.
+// Values returns the chart values for tests: one replica of each controller, and short recommender intervals.
 func Values(images map[string]string) map[string]any {
-	exact := map[string]any{}
-	for of, image := range cluster.TenantImages(images) {
-		exact[of] = image
+	tenantImages := map[string]any{}
+	for name, image := range cluster.TenantImages(images) {
+		tenantImages[name] = image
 	}
 	return map[string]any{
 		"masterOperator": map[string]any{
-			"replicas": 1, "image": images[component.MasterOperator], "tenantImages": map[string]any{"exact": exact},
+			"replicas": 1, "image": images[component.MasterOperator], "tenantImages": map[string]any{"exact": tenantImages},
 			"agentImage": images[component.EtcdAgent], "apiGatewayImage": images[component.APIGateway],
 			"etcdGatewayImage": images[component.EtcdGateway],
 		},
@@ -95,7 +95,7 @@ func Values(images map[string]string) map[string]any {
 	}
 }
 
-// policy says so if a cluster is too old to size pods at their birth.
+// admissionPolicyWarning returns a warning if the cluster is too old to set pod sizes at admission, or else "".
 func policy(ctx context.Context, c *cluster.Cluster) (string, error) {
 	out, err := c.Kubectl(ctx, "get", "--raw", "/apis/admissionregistration.k8s.io/v1").Output()
 	if err != nil {

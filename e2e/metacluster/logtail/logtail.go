@@ -1,4 +1,4 @@
-// Package logtail reads the end of a log: the part that belongs into an error message.
+// Package logtail reads the last lines of a log file, for use in error messages.
 package logtail
 
 import (

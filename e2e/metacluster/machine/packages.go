@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/logtail"
 )
 
-// Package is a Debian package and a program by which it is known to be installed.
+// Package is a Debian package. It counts as installed if the binary Program exists.
 type Package struct {
 	Name    string
 	Program string
@@ -28,7 +28,7 @@ func packages() []Package {
 	}
 }
 
-// MissingPackages lists what is to be installed.
+// MissingPackages returns the required packages that are not installed.
 func MissingPackages() []Package {
 	return slices.DeleteFunc(packages(), func(p Package) bool {
 		_, err := exec.LookPath(p.Program)
@@ -46,8 +46,8 @@ func InstallPackages(missing []Package, log string) error {
 		return err
 	}
 	defer out.Close()
-	_, noSystemd := os.Stat("/run/systemd/system") // as sd_booted(3) does
-	for _, args := range installCommands(missing, noSystemd == nil) {
+	_, systemdErr := os.Stat("/run/systemd/system") // It exists if systemd runs; see sd_booted(3).
+	for _, args := range installCommands(missing, systemdErr == nil) {
 		cmd := exec.Command(args[0], args[1:]...)
 		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
 		cmd.Stdout, cmd.Stderr = out, out
@@ -59,7 +59,7 @@ func InstallPackages(missing []Package, log string) error {
 }
 
 func installCommands(missing []Package, systemd bool) [][]string {
-	// An apt-get that outlived a killed run still has the lock.
+	// Wait for dpkg's lock, which the apt-get of an interrupted earlier run may still hold.
 	install := []string{"apt-get", "-o", "DPkg::Lock::Timeout=300", "install", "--yes", "--no-install-recommends"}
 	for _, p := range missing {
 		install = append(install, p.Name)

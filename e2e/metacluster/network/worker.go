@@ -5,20 +5,20 @@ import (
 	"net/netip"
 )
 
-// firstWorkerOffset leaves the addresses before it to the meta cluster's nodes.
+// firstWorkerOffset is where workers' addresses start in the node subnet. Lower ones are for the meta cluster.
 const firstWorkerOffset = 200
 
 // MaxWorkers is the number of worker nodes that tenants can have together.
 const MaxWorkers = 50
 
-// Worker is the place of a tenant's worker node. It reaches the node subnet as a machine behind NAT would: from
-// Node.Address, at which it accepts no connections. No part of the meta cluster has a route to NodeIP.
+// Worker holds the addresses of a tenant's worker node, which behaves like a machine behind NAT. Its connections come
+// from Node.Address, where it accepts none. NodeIP is its private address, which the meta cluster cannot reach.
 type Worker struct {
 	Node
 	NodeIP netip.Addr
 }
 
-// WorkerNumber returns the place of worker number i, counted from 1.
+// WorkerNumber returns the name and addresses of worker number i, counted from 1.
 func WorkerNumber(i int) Worker {
 	address := NodeSubnet.Addr().As4()
 	address[3] = byte(firstWorkerOffset + i)

@@ -10,9 +10,9 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 )
 
-// Places inside a worker.
+// Paths in the file system of a tenant's worker node.
 const (
-	WorkerBin   = nodeConfig + "/bin" // has systemctl
+	WorkerBin   = nodeConfig + "/bin" // holds a script that stands in for systemctl
 	WorkerSetup = nodeConfig + "/setup.sh"
 )
 
@@ -29,8 +29,8 @@ var (
 	dropInTemplate = template.Must(template.New("drop-in").Parse(dropInText))
 )
 
-// RenderWorker returns the parts of a machine that is ready for "kubeadm join": containerd, and a kubelet that waits
-// to be started.
+// RenderWorker returns the supervised processes (parts) and the files of a machine that is ready for "kubeadm join". It
+// runs containerd, and a kubelet that waits to be started.
 func RenderWorker(c Config, w network.Worker, kubelet string) Set {
 	s := Set{Files: map[string]string{}}
 	s.Parts = append(s.Parts, c.nodeHolder(w.Node))

@@ -1,6 +1,6 @@
-// Package reentry lets a bench or a test enter nodes of the meta cluster; whoever needs that imports it for its effect.
+// Package reentry lets a benchmark or test binary run commands inside the meta cluster's nodes.
 //
-// It owns nothing but that call: what is done in a node is the cluster package's business.
+// Import it for its side effect.
 package reentry
 
 import (
@@ -10,8 +10,8 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/command"
 )
 
-// init answers the calls by which the cluster's package enters a node. It starts the running program once more for that, as metacluster with
-// its hidden command enter. A bench or a test would do its own work once more instead, and so on without end, and load nothing.
+// To run a command in a node, package cluster re-executes the current binary with the arguments "enter --cgroup". init
+// handles that invocation and exits. Otherwise the child would run the benchmark or test again, recursively.
 func init() {
 	if len(os.Args) < 3 || os.Args[1] != "enter" || os.Args[2] != "--cgroup" {
 		return

@@ -1,6 +1,6 @@
-// Package shards runs two Prometheus shards with kvass in a meta cluster, from the charts that users install, and asks what they scrape.
+// Package shards installs kvass and two Prometheus shards in a meta cluster with Helm, and lists their targets.
 //
-// It owns the values of that installation, which is for tries and tests. It never touches tenants.
+// It defines the chart values for demos and tests, and does not modify tenants.
 package shards
 
 import (
@@ -24,10 +24,10 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
-// version of the shards: the first ones did not know scrape_config_files.
+// prometheusVersion must support scrape_config_files, which old versions of Prometheus lack.
 const version = "v3.14.0"
 
-// Releases of the charts: the coordinator's and the shards'.
+// Names of the Helm releases of the kvass coordinator and of the Prometheus shards.
 const (
 	coordinator = "kvass"
 	prometheus  = "prometheus"
@@ -36,7 +36,7 @@ const (
 //go:embed shards.yaml
 var manifests string
 
-// config is what one Prometheus would have.
+// config is the Prometheus configuration, whose targets kvass distributes over the shards.
 const config = `
 global: {scrape_interval: 10s, external_labels: null}
 scrape_config_files: [/tenants/*.yml]
@@ -52,14 +52,14 @@ scrape_configs:
   static_configs: [{targets: ["kvass.NAMESPACE.svc:9096"]}]
 `
 
-// Shards that run.
+// Shards is a running installation of kvass and Prometheus.
 type Shards struct {
-	Address string // of the coordinator, seen from this machine
-	Token   string // that it asks for
-	Program string // kvass itself
+	Address string // URL at which this machine reaches the coordinator
+	Token   string // bearer token for the coordinator's API
+	Program string // path of the kvass binary
 }
 
-// Run them in the namespace, which is made if it is not there. Run again it brings what has changed.
+// Run installs or upgrades the coordinator and the shards. It creates the namespace if needed.
 func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, namespace string) (*Shards, error) {
 	s := &Shards{}
 	if err := s.load(ctx, c, r); err != nil {
@@ -113,13 +113,13 @@ func AddThanos(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, na
 	return h.Upgrade(ctx, namespace, coordinator, charts.Metapilot, metapilot)
 }
 
-// Remove what Run has made outside of its namespace.
+// Remove deletes the cluster-scoped RBAC objects that Run has created.
 func Remove(ctx context.Context, c *cluster.Cluster, namespace string) error {
 	_, err := c.RunKubectl(ctx, "delete", "clusterrole,clusterrolebinding", "--ignore-not-found", namespace+":kubelets", "metapilot:prometheus", "metapilot:kvass", "metapilot:kvass-tenants")
 	return err
 }
 
-// shards are small ones.
+// shardValues returns the region chart's values for Prometheus shards with small requests and volumes.
 func shards(images map[string]string, config map[string]any) map[string]any {
 	return map[string]any{"stage": "kvass", "kvass": map[string]any{
 		"image": images[component.Kvass], "prometheus": images[server], "config": config, "storage": map[string]any{"size": "1Gi"},
@@ -127,26 +127,26 @@ func shards(images map[string]string, config map[string]any) map[string]any {
 	}}
 }
 
-// leader is a coordinator alone: all else of Metapilot is a release of its own.
+// coordinatorValues returns values for the metapilot chart that enable only the kvass coordinator.
 func leader(images map[string]string) map[string]any {
-	none := map[string]any{"enabled": false}
-	return map[string]any{"masterOperator": none, "workloadRecommender": none, "clusterScaler": none, "kvass": map[string]any{
+	disabled := map[string]any{"enabled": false}
+	return map[string]any{"masterOperator": disabled, "workloadRecommender": disabled, "clusterScaler": disabled, "kvass": map[string]any{
 		"enabled": true, "image": images[component.Kvass], "replicas": 1, "configMap": "prometheus", "tokenSecret": "kvass", "statefulSets": []any{"prometheus"},
 		"tenants": true, "kubernetesDiscovery": true,
 	}}
 }
 
-// server is the name of Prometheus's image.
+// prometheusImage is the key of Prometheus's image in Cluster.Images.
 const server = "prometheus-3"
 
-// load the programs into the nodes.
+// loadImages builds the kvass and Prometheus images, and imports them into the nodes.
 func (s *Shards) load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	store, err := component.NewStore()
 	if err != nil {
 		return err
 	}
-	for name, of := range map[string][2]string{component.Kvass: {component.Kvass, ""}, server: {component.Prometheus, version}} {
-		built, err := cluster.BuildVersion(ctx, store, r, of[0], of[1])
+	for name, source := range map[string][2]string{component.Kvass: {component.Kvass, ""}, server: {component.Prometheus, version}} {
+		built, err := cluster.BuildVersion(ctx, store, r, source[0], source[1])
 		if err != nil {
 			return err
 		}
@@ -182,7 +182,7 @@ func (s *Shards) apply(ctx context.Context, c *cluster.Cluster, namespace string
 	return c.Apply(ctx, namespace, rendered)
 }
 
-// find where the coordinator is reached.
+// discoverAddress sets s.Address to the URL of the coordinator's node port.
 func (s *Shards) find(ctx context.Context, c *cluster.Cluster, namespace string) error {
 	node, err := c.RunKubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
 	if err != nil {
@@ -193,7 +193,7 @@ func (s *Shards) find(ctx context.Context, c *cluster.Cluster, namespace string)
 	return err
 }
 
-// Target as the coordinator tells it.
+// Target is a scrape target, as the coordinator's API reports it.
 type Target struct {
 	Labels map[string]string `json:"labels"`
 	Health string            `json:"health"`
@@ -203,7 +203,7 @@ type Target struct {
 	Series int64             `json:"series"`
 }
 
-// Targets of a tenant.
+// Targets returns the active scrape targets of a tenant.
 func (s *Shards) Targets(ctx context.Context, tenant string) ([]Target, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.Address+"/api/v1/targets", http.NoBody)
 	if err != nil {
@@ -219,19 +219,19 @@ func (s *Shards) Targets(ctx context.Context, tenant string) ([]Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	var answer struct {
+	var body struct {
 		Data struct {
 			Active []Target `json:"activeTargets"`
 		} `json:"data"`
 	}
-	if err := json.Unmarshal(raw, &answer); err != nil || response.StatusCode != http.StatusOK {
+	if err := json.Unmarshal(raw, &body); err != nil || response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the coordinator returned %s: %.200s", response.Status, raw)
 	}
-	var theirs []Target
-	for _, t := range answer.Data.Active {
+	var targets []Target
+	for _, t := range body.Data.Active {
 		if t.Labels["tenant"] == tenant {
-			theirs = append(theirs, t)
+			targets = append(targets, t)
 		}
 	}
-	return theirs, nil
+	return targets, nil
 }

@@ -1,5 +1,5 @@
-// Package wholefile writes files that are there whole or not at all, whatever is killed when. What a killed write leaves lies beside its
-// file, never in a folder of the machine.
+// Package wholefile writes files atomically. The temporary file is created in the target's directory, so that an
+// interrupted write leaves nothing in the system's temporary directory.
 package wholefile
 
 import (

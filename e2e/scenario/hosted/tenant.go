@@ -20,7 +20,7 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-// Usable is the timeout for a tenant to be created or to recover.
+// ReadyTimeout is the timeout for a tenant to be created or to recover.
 const Usable = 3 * time.Minute
 
 // Tenant is a TenantCluster in the namespace of a scenario.
@@ -164,7 +164,7 @@ func (tc *Tenant) Reconnect() {
 	require.NoError(tc.T, err)
 }
 
-// Remember creates a marker ConfigMap in the tenant.
+// CreateMarker creates a marker ConfigMap in the tenant.
 func (tc *Tenant) Remember(key string) {
 	tc.Helper()
 	_, err := tc.API.CoreV1().ConfigMaps("default").Create(tc.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: key}}, metav1.CreateOptions{})
@@ -173,7 +173,7 @@ func (tc *Tenant) Remember(key string) {
 	}
 }
 
-// MustRemember waits until the marker ConfigMap can be read.
+// AwaitMarker waits until the marker ConfigMap can be read.
 func (tc *Tenant) MustRemember(key string) {
 	tc.Helper()
 	tc.Eventually("the tenant still has "+key, Usable, func(ctx context.Context) (bool, string) {
@@ -199,7 +199,7 @@ func (tc *Tenant) Kill(pods ...corev1.Pod) {
 	}
 }
 
-// TwoAPIServers waits until two API servers are ready.
+// AwaitTwoAPIServers waits until two API servers are ready.
 func (tc *Tenant) TwoAPIServers() {
 	tc.Helper()
 	tc.Eventually("both API servers are ready", Usable, func(ctx context.Context) (bool, string) {

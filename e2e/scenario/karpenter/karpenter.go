@@ -112,16 +112,16 @@ func (m *machines) launch(ctx context.Context, claim, providerID string) error {
 // too.
 func (m *machines) removeAll() {
 	ctx := context.WithoutCancel(m.s.Context())
-	objects, problems := m.s.TryKubectl(ctx, "get", "nodes,nodeclaims", "-l", "karpenter.sh/nodepool=e2e", "-o", "name")
+	objects, errs := m.s.TryKubectl(ctx, "get", "nodes,nodeclaims", "-l", "karpenter.sh/nodepool=e2e", "-o", "name")
 	for object := range strings.FieldsSeq(objects) {
 		_, err := m.s.TryKubectl(ctx, "patch", object, "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
-		problems = errors.Join(problems, err)
+		errs = errors.Join(errs, err)
 	}
 	for _, node := range m.nodes {
-		problems = errors.Join(problems, m.s.Cluster.RemoveNode(ctx, node))
+		errs = errors.Join(errs, m.s.Cluster.RemoveNode(ctx, node))
 	}
 	_, err := m.s.TryKubectl(ctx, "delete", "nodeclaims,nodepools,kwoknodeclasses", "--all", "--timeout=1m")
-	if err := errors.Join(problems, err); err != nil {
+	if err := errors.Join(errs, err); err != nil {
 		m.s.Errorf("removing Karpenter's nodes: %v", err)
 	}
 }

@@ -111,30 +111,30 @@ func (c *Checker) audit(ctx context.Context, resource Resource) error {
 	if err := c.compareList(ctx, resource); AssertionOf(err) != "" {
 		return err
 	}
-	usable := c.api.Probe(ctx)
+	probeErr := c.api.Probe(ctx)
 	status, statusErr := c.status(ctx)
-	secrets := c.readSecrets(ctx, 2)
-	if AssertionOf(secrets) != "" {
-		return secrets
+	secretsErr := c.readSecrets(ctx, 2)
+	if AssertionOf(secretsErr) != "" {
+		return secretsErr
 	}
 	if statusErr != nil {
 		status = Status{State: unknown}
 	}
-	var controllers error
-	if usable == nil {
-		controllers = c.api.ProbeControllers(ctx)
+	var controllersErr error
+	if probeErr == nil {
+		controllersErr = c.api.ProbeControllers(ctx)
 	}
 	return errors.Join(
-		c.compareStatus(status, usable),
-		c.persists(ControllersAct, "", status.State == Ready && controllers != nil,
-			"the tenant is Ready and serves, but its controllers do not act: %v", controllers),
-		c.persists(SecretsAreReadable, "", status.State == Ready && usable == nil && secrets != nil,
-			"the tenant is Ready and serves, but not its Secrets: %v", secrets),
-		c.checkCredentials(ctx, usable == nil),
+		c.compareStatus(status, probeErr),
+		c.persists(ControllersAct, "", status.State == Ready && controllersErr != nil,
+			"the tenant is Ready and serves, but its controllers do not act: %v", controllersErr),
+		c.persists(SecretsAreReadable, "", status.State == Ready && probeErr == nil && secretsErr != nil,
+			"the tenant is Ready and serves, but not its Secrets: %v", secretsErr),
+		c.checkCredentials(ctx, probeErr == nil),
 	)
 }
 
-// Verify checks everything once, for a tenant that is at rest. Unlike Run, it also returns the error of a failed request.
+// Verify checks everything once, while no operation runs. Unlike Run, it also returns the error of a failed request.
 func (c *Checker) Verify(ctx context.Context) error {
 	c.requests.Lock()
 	defer c.requests.Unlock()
@@ -152,12 +152,12 @@ func (c *Checker) Verify(ctx context.Context) error {
 	return c.verifyCredentials(ctx)
 }
 
-// persists returns a Violation once a condition has held in every call for the grace period.
-func (c *Checker) persists(assertion Assertion, subject string, holds bool, format string, args ...any) error {
+// failIfPersistent tracks since when failing has been true, and returns a Violation after the grace period.
+func (c *Checker) persists(assertion Assertion, subject string, failing bool, format string, args ...any) error {
 	name := timerName(assertion, subject)
 	since, seen := c.since[name]
 	switch {
-	case !holds:
+	case !failing:
 		delete(c.since, name)
 	case !seen:
 		c.since[name] = time.Now()

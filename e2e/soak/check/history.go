@@ -69,7 +69,7 @@ func (h *history) record(epoch int, k key, r record, err error) {
 	}
 }
 
-// certain returns the records of a resource that no running restore may undo, or none if the epoch is over.
+// reliableRecords returns a resource's records that no running restore may undo, or none if the epoch is over.
 func (h *history) certain(epoch int, resource Resource) map[key]record {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
