@@ -45,36 +45,36 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 	if err != nil {
 		return err
 	}
-	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
-	agents := etcdbackup.Config{Image: o.AgentImage, PullSecrets: o.Pods.PullSecrets, OmitUserIDs: o.Pods.OmitUserIDs}
-	gateways := agents
-	gateways.Image = o.GatewayImage
-	routers := &etcdgateway.Reconciler{
-		Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: gateways, Workers: o.Workers,
+	cached, apiReader, recorder, clk := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
+	agentConfig := etcdbackup.Config{Image: o.AgentImage, PullSecrets: o.Pods.PullSecrets, OmitUserIDs: o.Pods.OmitUserIDs}
+	gatewayConfig := agentConfig
+	gatewayConfig.Image = o.GatewayImage
+	gateways := &etcdgateway.Reconciler{
+		Client: cached, Direct: apiReader, Cache: cache, Recorder: recorder, Clock: clk, Config: gatewayConfig, Workers: o.Workers,
 	}
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&etcdcluster.Reconciler{
-			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Workers: o.Workers,
+			Client: cached, Direct: apiReader, Cache: cache, Recorder: recorder, Clock: clk, Workers: o.Workers,
 		},
 		&workload.Reconciler{
-			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: o.Pods, Workers: o.Workers,
+			Client: cached, Direct: apiReader, Cache: cache, Recorder: recorder, Clock: clk, Config: o.Pods, Workers: o.Workers,
 		},
 		&etcdbackup.Reconciler{
-			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+			Client: cached, Direct: apiReader, Cache: cache, Recorder: recorder, Clock: clk, Config: agentConfig, Workers: o.Workers,
 		},
 		&etcdmirror.Reconciler{
-			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: agents,
+			Client: cached, Direct: apiReader, Cache: cache, Recorder: recorder, Clock: clk, Config: agentConfig,
 			Images: o.Pods.Images, Workers: o.Workers,
 		},
 		&etcdrestore.Reconciler{
-			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+			Client: cached, Direct: apiReader, Recorder: recorder, Clock: clk, Config: agentConfig, Workers: o.Workers,
 			RequireSecretLabel: o.RequireSecretLabel,
 		},
-		routers,
+		gateways,
 		&etcdmigration.Reconciler{
-			Client: cached, Direct: direct, Gateways: routers, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+			Client: cached, Direct: apiReader, Gateways: gateways, Recorder: recorder, Clock: clk, Config: agentConfig, Workers: o.Workers,
 		},
-		&etcdinspection.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now, Workers: o.Workers},
+		&etcdinspection.Reconciler{Client: cached, Direct: apiReader, Recorder: recorder, Clock: clk, Workers: o.Workers},
 	} {
 		err = errors.Join(err, controller.SetupWithManager(m))
 	}

@@ -148,7 +148,7 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.
 	return recheck, r.report(ctx, g.Cluster, status)
 }
 
-// problem is an error that a user has to resolve. It goes to the status, while the replicas keep serving.
+// userError is an error that a user has to resolve. It goes to the status, while the replicas keep serving.
 type problem string
 
 func (p problem) Error() string { return string(p) }

@@ -53,7 +53,7 @@ func (r *Reconciler) pushTo(ctx context.Context, g *gateway, pod *corev1.Pod) (s
 		return status, errors.New(whyNotRunning(pod))
 	}
 	data := g.admin.Data
-	trust, err := etcdaccess.Credentials{
+	tlsConfig, err := etcdaccess.Credentials{
 		CA: data[etcdaccess.CAKey], Cert: data[etcdaccess.CertKey], Key: data[etcdaccess.KeyKey],
 	}.TLSConfig()
 	if err != nil {
@@ -63,7 +63,7 @@ func (r *Reconciler) pushTo(ctx context.Context, g *gateway, pod *corev1.Pod) (s
 	if r.Locate != nil {
 		address = r.Locate(pod)
 	}
-	switch status, err = etcdgatewayapi.Push(ctx, trust, address, g.config); {
+	switch status, err = etcdgatewayapi.Push(ctx, tlsConfig, address, g.config); {
 	case err != nil: // Its text has port numbers, which would rewrite the status each time.
 		ctrl.LoggerFrom(ctx).V(1).Info("Failed to push the gateway's configuration", "pod", pod.Name, "error", err)
 		return status, fmt.Errorf("it does not respond; if this persists, check its log and allow the master-operator "+

@@ -79,7 +79,7 @@ func (r *Reconciler) forget(key client.ObjectKey) {
 
 // Reconcile runs one inspection, and has the prober repeat it.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	pass := func(ctx context.Context) (time.Duration, bool, error) {
+	poll := func(ctx context.Context) (time.Duration, bool, error) {
 		if r.slots != nil {
 			r.slots <- struct{}{}
 			defer func() { <-r.slots }()
@@ -90,10 +90,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if ei := new(v1alpha1.EtcdInspection); r.Client.Get(ctx, request.NamespacedName, ei) == nil && isReady(ei) && !isRequested(ei) {
 		if _, known := r.histories.LoadOrStore(request.NamespacedName, &etcdinspect.History{}); !known {
 			measure(ei)
-			return prober.Repeat(ctx, interval(ei), pass), nil
+			return prober.Repeat(ctx, interval(ei), poll), nil
 		}
 	}
-	return prober.Poll(ctx, pass)
+	return prober.Poll(ctx, poll)
 }
 
 // isRequested reports whether a changed spec or an annotation asks for an inspection.
@@ -102,7 +102,7 @@ func isRequested(ei *v1alpha1.EtcdInspection) bool {
 	return ei.Generation != ei.Status.ObservedGeneration || requested && request != ei.Status.LastHandledReconcileAt
 }
 
-func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, atRest bool, _ error) {
+func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, steady bool, _ error) {
 	before := &v1alpha1.EtcdInspection{}
 	if err := r.Client.Get(ctx, key, before); err != nil {
 		if apierrors.IsNotFound(err) {
@@ -127,7 +127,7 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.
 	return min(retryInterval, interval(ei)), false, err
 }
 
-// hibernation returns how long to wait for a cluster that hibernates or has just woken, and 0 for any other.
+// hibernationDelay returns how long to wait for a cluster that hibernates or has just woken, and 0 for any other.
 func (r *Reconciler) hibernation(ctx context.Context, ei *v1alpha1.EtcdInspection) time.Duration {
 	ec, key := &v1alpha1.EtcdCluster{}, client.ObjectKey{Namespace: ei.Namespace, Name: ei.Spec.ClusterRef.Name}
 	switch err := r.Client.Get(ctx, key, ec); {

@@ -20,8 +20,8 @@ import (
 // outlast the migration.
 const copiedByAnnotation = "metapilot.io/migration-uid"
 
-// observeBackups finds out whether the data stays backed up when it moves. A namespace may hold an EtcdBackup for each
-// tenant of a fleet, so the list is cached, and only the copies are read anew.
+// observeBackups checks whether each EtcdBackup of the source has a copy that backs up the target. It lists from the
+// cache, because a namespace may hold an EtcdBackup for each tenant of a fleet, and reads only the copies uncached.
 func (r *Reconciler) observeBackups(ctx context.Context, s *state) error {
 	m := s.Migration
 	var list v1alpha1.EtcdBackupList

@@ -20,7 +20,7 @@ func secretName(m *v1alpha1.EtcdMigration) string {
 	return m.Name + "-migration-" + agentrun.Digest(m.UID)[:8]
 }
 
-// observeSecret finds what the pods need, and what keeps them from being created.
+// observeSecret computes the desired data of the agents' Secret, and records any problem that blocks their pods.
 func (r *Reconciler) observeSecret(ctx context.Context, s *state) (err error) {
 	if s.secret, err = agentrun.Find[corev1.Secret](ctx, r.Direct, s.key(secretName(s.Migration))); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (r *Reconciler) observeSecret(ctx context.Context, s *state) (err error) {
 }
 
 func (r *Reconciler) storeSecret(ctx context.Context, s *state) error {
-	// Replace an agent that mounts other files than the Secret is to have. A new Secret also has a new certificate for its API.
+	// Replace the agent's pod if the Secret's keys change, as it mounts them by name, or if the Secret is new.
 	sameFiles := maps.EqualFunc(agentrun.Stored(s.secret), s.secretData, func(_, _ []byte) bool { return true })
 	if !sameFiles {
 		if err := agentrun.DeletePod(ctx, r.Client, s.pods[plan.AgentRole(s.Migration)], false); err != nil {

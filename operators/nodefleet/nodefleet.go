@@ -26,12 +26,12 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 	if err != nil {
 		return err
 	}
-	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
+	cached, apiReader, recorder, clk := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
 	groups := &nodegroup.Reconciler{
-		Client: cached, Cluster: cache, Direct: direct, Recorder: recorder, Clock: now, Namespace: o.Namespace,
+		Client: cached, Cluster: cache, Direct: apiReader, Recorder: recorder, Clock: clk, Namespace: o.Namespace,
 	}
 	operations := &nodeoperation.Reconciler{
-		Client: cached, Cluster: cache, Direct: direct, Recorder: recorder, Clock: now, Namespace: o.Namespace,
+		Client: cached, Cluster: cache, Direct: apiReader, Recorder: recorder, Clock: clk, Namespace: o.Namespace,
 	}
 	if o.FollowDrains {
 		err = (&nodeoperation.Follower{Client: cached, Nodes: cache, Namespace: o.Namespace}).SetupWithManager(m)

@@ -15,40 +15,40 @@ import (
 
 // act executes a group's plan. Every write has a precondition, and one that fails is decided again by the next scan.
 func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) error {
-	var problem error
-	// done records an outcome, and reports whether the write took place.
-	done := func(err error, what string) bool {
-		if err != nil && !isStale(err) && problem == nil {
-			problem = fmt.Errorf("%s: %w", what, err)
+	var firstErr error
+	// recordResult keeps the first error, and reports whether the write took place.
+	recordResult := func(err error, what string) bool {
+		if err != nil && !isStale(err) && firstErr == nil {
+			firstErr = fmt.Errorf("%s: %w", what, err)
 		}
 		return err == nil
 	}
 	labeled := true
 	for _, change := range p.Nodes {
 		patch := client.MergeFromWithOptions(change.Before, client.MergeFromWithOptimisticLock{})
-		labeled = done(r.Client.Patch(ctx, change.After.DeepCopy(), patch), "updating node "+change.Before.Name) && labeled
+		labeled = recordResult(r.Client.Patch(ctx, change.After.DeepCopy(), patch), "updating node "+change.Before.Name) && labeled
 	}
 	for _, pod := range p.DeletePlaceholders {
-		done(r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}), "deleting placeholder pod "+pod.Name)
+		recordResult(r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}), "deleting placeholder pod "+pod.Name)
 	}
 	for _, pod := range p.CreatePlaceholders {
-		done(r.Client.Create(ctx, pod), "creating placeholder pod "+pod.Name)
+		recordResult(r.Client.Create(ctx, pod), "creating placeholder pod "+pod.Name)
 	}
 	for _, op := range p.DeleteOperations {
-		done(r.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}), "deleting NodeOperation "+op.Name)
+		recordResult(r.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}), "deleting NodeOperation "+op.Name)
 	}
 	for _, op := range p.CreateOperations {
 		// The plan assumes the new node labels, so no operation starts unless all of them were written.
-		if labeled && done(r.Client.Create(ctx, op), "creating NodeOperation "+op.Name) {
+		if labeled && recordResult(r.Client.Create(ctx, op), "creating NodeOperation "+op.Name) {
 			r.Recorder.Eventf(g.NodeGroup, op, corev1.EventTypeNormal, "OperationCreated", "Drain",
 				"Created NodeOperation %s for node %s", op.Name, op.Spec.Nodes.Names[0])
 		}
 	}
-	return errors.Join(problem, r.actOnMachines(ctx, g, p))
+	return errors.Join(firstErr, r.actOnMachines(ctx, g, p))
 }
 
-// unpackAll removes the packing marks from all nodes once no group is left. Reading directly starts no node cache.
-func (r *Reconciler) unpackAll(ctx context.Context) (problem error) {
+// removePackingMarks unmarks all nodes once no group is left. It reads uncached, to avoid starting the node cache.
+func (r *Reconciler) unpackAll(ctx context.Context) (errs error) {
 	var list corev1.NodeList
 	if err := r.Direct.List(ctx, &list); err != nil {
 		return fmt.Errorf("listing nodes: %w", err)
@@ -56,10 +56,10 @@ func (r *Reconciler) unpackAll(ctx context.Context) (problem error) {
 	for i := range list.Items {
 		if after, changed := (nodepack.Marks{}).On(&list.Items[i], r.Clock.Now()); changed {
 			patch := client.MergeFromWithOptions(&list.Items[i], client.MergeFromWithOptimisticLock{})
-			problem = errors.Join(problem, client.IgnoreNotFound(r.Client.Patch(ctx, after, patch)))
+			errs = errors.Join(errs, client.IgnoreNotFound(r.Client.Patch(ctx, after, patch)))
 		}
 	}
-	return problem
+	return errs
 }
 
 // isStale reports whether a write failed only because its object has changed since the scan.
@@ -69,12 +69,12 @@ func isStale(err error) bool {
 
 func (r *Reconciler) actOnMachines(ctx context.Context, g plan.Group, p *plan.GroupPlan) error {
 	name := plan.DeploymentName(g.NodeGroup)
-	var problem error
+	var errs error
 	report := func(err error, reason, action string) {
 		if err == nil {
 			r.Recorder.Eventf(g.NodeGroup, nil, corev1.EventTypeNormal, reason, reason, "%s", action)
 		} else if !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
-			problem = errors.Join(problem, fmt.Errorf("%s: %w", action, err))
+			errs = errors.Join(errs, fmt.Errorf("%s: %w", action, err))
 		}
 	}
 	if m := p.MarkMachine; m != nil {
@@ -90,5 +90,5 @@ func (r *Reconciler) actOnMachines(ctx context.Context, g plan.Group, p *plan.Gr
 		report(scaleDeployment(ctx, r.Client, name, g.Deployment.ResourceVersion, *p.Replicas), "ScaleMachines",
 			fmt.Sprintf("scaling MachineDeployment %s from %d to %d", name, g.Deployment.Replicas, *p.Replicas))
 	}
-	return problem
+	return errs
 }

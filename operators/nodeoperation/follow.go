@@ -56,14 +56,14 @@ func (f *Follower) Reconcile(ctx context.Context, request reconcile.Request) (re
 	if client.IgnoreNotFound(nodeErr) != nil {
 		return reconcile.Result{}, nodeErr
 	}
-	emptied := nodeErr == nil && isBeingEmptied(node)
+	draining := nodeErr == nil && isBeingEmptied(node)
 	switch err := f.Client.Get(ctx, client.ObjectKey{Namespace: f.Namespace, Name: followerName(request.Name)}, op); {
-	case apierrors.IsNotFound(err) && emptied:
+	case apierrors.IsNotFound(err) && draining:
 		return reconcile.Result{}, client.IgnoreAlreadyExists(f.Client.Create(ctx, f.operationFor(node)))
 	case err != nil:
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	case op.Labels[followerLabel] == "" || op.DeletionTimestamp != nil: // It is a user's, or already being deleted.
-	case emptied && op.Labels[followerLabel] == string(node.UID): // The operation is still needed.
+	case draining && op.Labels[followerLabel] == string(node.UID): // The operation is still needed.
 	case nodeErr == nil || len(op.Status.Moves) == 0:
 		return reconcile.Result{}, client.IgnoreNotFound(f.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}))
 	}

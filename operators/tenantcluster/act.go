@@ -50,8 +50,8 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *sec
 }
 
 // converge takes the steps of a plan that do not depend on each other's success.
-func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) (changed bool, problem error) {
-	add := func(did bool, err error) { changed, problem = changed || did, errors.Join(problem, err) }
+func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) (changed bool, errs error) {
+	add := func(stepChanged bool, err error) { changed, errs = changed || stepChanged, errors.Join(errs, err) }
 	meta := r.meta()
 	add(len(p.Issue) > 0, r.storeCredentials(ctx, tc, v, p))
 	add(false, r.publish(ctx, tc, p.Endpoint))
@@ -72,7 +72,7 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v
 	add(meta.ApplyAll(ctx, p.Objects[1:]))
 	add(meta.Prune(ctx, p.Unwanted))
 	add(false, r.etcds(tc).Write(ctx, p.EtcdClusters...))
-	return changed, problem
+	return changed, errs
 }
 
 // storeCredentials issues credentials. Only if that succeeds, it deletes the restored copy and updates the bundle.
@@ -87,13 +87,13 @@ func (r *Reconciler) storeCredentials(ctx context.Context, tc *v1alpha1.TenantCl
 	return err
 }
 
-// publish sets spec.controlPlaneEndpoint if the user has left it empty.
-func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, at *v1alpha1.Endpoint) error {
-	if at == nil || tc.Spec.ControlPlaneEndpoint != nil {
+// publishEndpoint sets spec.controlPlaneEndpoint if the user has left it empty.
+func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, endpoint *v1alpha1.Endpoint) error {
+	if endpoint == nil || tc.Spec.ControlPlaneEndpoint != nil {
 		return nil
 	}
 	u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
-		"controlPlaneEndpoint": map[string]any{"host": at.Host, "port": int64(at.Port)},
+		"controlPlaneEndpoint": map[string]any{"host": endpoint.Host, "port": int64(endpoint.Port)},
 	}}}
 	u.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantCluster"))
 	u.SetNamespace(tc.Namespace)
@@ -101,18 +101,18 @@ func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, at
 	if err := r.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(Owner), client.ForceOwnership); err != nil {
 		return fmt.Errorf("writing spec.controlPlaneEndpoint: %w", err)
 	}
-	tc.Spec.ControlPlaneEndpoint, tc.ResourceVersion = at, u.GetResourceVersion()
+	tc.Spec.ControlPlaneEndpoint, tc.ResourceVersion = endpoint, u.GetResourceVersion()
 	return nil
 }
 
-func (r *Reconciler) deliverAPIGatewayRules(ctx context.Context, namespace string, steps plan.APIGatewaySteps) (changed bool, problem error) {
+func (r *Reconciler) deliverAPIGatewayRules(ctx context.Context, namespace string, steps plan.APIGatewaySteps) (changed bool, errs error) {
 	for _, name := range steps.Annotate {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 		if err := r.meta().Annotate(ctx, pod, plan.APIGatewayRulesAnnotation, steps.Rules); err != nil {
-			problem = errors.Join(problem, fmt.Errorf("passing the API gateway's rules to pod %s: %w", name, err))
+			errs = errors.Join(errs, fmt.Errorf("passing the API gateway's rules to pod %s: %w", name, err))
 		}
 	}
-	return len(steps.Annotate) > 0, problem
+	return len(steps.Annotate) > 0, errs
 }
 
 // restartAPIServers works like kubectl rollout restart, so it also works while template updates are blocked.

@@ -133,7 +133,7 @@ func retry(err error) (reconcile.Result, error) {
 	return reconcile.Result{}, err
 }
 
-// finish reports the outcome of a reconcile and schedules the next.
+// reportAndRequeue reports the outcome of a reconcile and schedules the next.
 func (r *Reconciler) finish(
 	ctx context.Context, o *observation, p plan.Plan, changed bool, actErr error,
 ) (reconcile.Result, error) {
@@ -258,7 +258,7 @@ func (r *Reconciler) storeLocation(ctx context.Context, tc *v1alpha1.TenantClust
 	return r.reportProgress(ctx, before, tc, reason, message)
 }
 
-// record writes spec.identity. tc keeps its old generation, because the plan's status describes that generation.
+// recordIdentity writes spec.identity. tc keeps its old generation, which is the one the plan's status describes.
 func (r *Reconciler) record(ctx context.Context, tc *v1alpha1.TenantCluster, record *plan.Record) error {
 	if record == nil {
 		return nil

@@ -37,7 +37,7 @@ type observation struct {
 }
 
 // An observer fills in one part of an observation. It returns the data it has read that no watch covers, without values
-// that change on every read, or nil. While the tenant is in steady state ("at rest", see rest.go), the observers that
+// that change on every read, or nil. While the tenant is in steady state (see rest.go), the observers that
 // returned data are run again in order, and a different result triggers a reconcile. Those observers may depend on
 // beginObservation and on each other, but not on observers that return nil.
 type observer func(context.Context, *observation) (unwatched any, err error)

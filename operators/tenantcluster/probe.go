@@ -10,7 +10,7 @@ import (
 // controllerStartWindow bounds how long the first probe waits for the controllers' Deployments.
 const controllerStartWindow = 3 * time.Second
 
-// controllersAreNext reports whether the first probe of a new or waking tenant must wait until its controllers are
+// shouldDelayFirstProbe reports whether the first probe of a new or waking tenant must wait until its controllers are
 // deployed. That probe is slow (it creates RBAC and inspects the tenant), so it should overlap with their startup.
 func controllersAreNext(obs plan.Observed) bool {
 	tc := obs.Tenant

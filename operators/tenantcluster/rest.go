@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// A tenant is "at rest" (in steady state) if its plan needs no reconcile within checkPeriod. It then gets only periodic
+// A tenant is in steady state if its plan needs no reconcile within checkPeriod. It then gets only periodic
 // checks of the inputs that no watch covers, at these intervals.
 const checkPeriod, hibernatedCheckPeriod = 30 * time.Second, 5 * time.Minute
 
@@ -34,7 +34,7 @@ func digest(unwatched any) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-// rest schedules the periodic checks. The next reconcile is at the deadline, or when a check or watch finds a change.
+// scheduleChecks starts the periodic checks. The next reconcile is at the deadline, or when an input changes.
 func (r *Reconciler) rest(ctx context.Context, o *observation, deadline time.Duration) reconcile.Result {
 	period := checkPeriod
 	if !o.Function.Asked { // The API was not probed, because no API server is ready.
@@ -45,7 +45,7 @@ func (r *Reconciler) rest(ctx context.Context, o *observation, deadline time.Dur
 	return result
 }
 
-// checkAtRest returns a function that reports whether the tenant is unchanged. It keeps only digests in memory.
+// steadyStateCheck returns a function that reports whether the tenant is unchanged. It keeps only digests in memory.
 func (r *Reconciler) checkAtRest(reported *v1alpha1.TenantCluster, polls []poll) func(context.Context) bool {
 	key := client.ObjectKeyFromObject(reported)
 	serving, endpoint := plan.Serving(reported.Status.Conditions), tenant.EndpointReason(reported)

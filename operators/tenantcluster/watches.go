@@ -57,7 +57,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
 
-// tenantInputs leave out the status, except for whether the tenant is idle and whether its endpoint is reachable.
+// tenantInputs selects the fields that trigger a reconcile. Of the status, only idleness and the endpoint's state do.
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
 	return []any{
 		tc.UID, tc.Generation, tc.Annotations, tc.Labels, tc.OwnerReferences, tc.Finalizers,
@@ -65,7 +65,7 @@ func tenantInputs(tc *v1alpha1.TenantCluster) any {
 	}
 }
 
-// splitProgress is what matters of a split's EtcdMigration, which has the name of its target EtcdCluster.
+// splitProgress selects the fields to watch on the EtcdMigration that moves a resource to its dedicated etcd.
 func splitProgress(m *v1alpha1.EtcdMigration) any { return []any{m.Status.Phase, len(m.Finalizers)} }
 
 // Watched are the kinds that the operator creates, and their pods.

@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// minReplicas is the least number of gateway pods. With fewer, one may just have been killed with writes in flight.
+// minReplicas is the number of gateway pods a cutover needs. If one is missing, it may have died with writes in flight.
 const minReplicas = 2
 
 // prepare enables the gateway, and checks that it can reach the target before anything is copied.
@@ -65,8 +65,8 @@ func (d *decision) checkReplicas() phase.Outcome {
 	return phase.Proceed()
 }
 
-// copyForward ends the pause of a Cold copy that stalls, because writes must not wait for a user. One missed
-// poll makes the agent unreachable, so that is left to spec.maxPause.
+// copyForward copies the data to the target. A Cold copy pauses writes in the gateway (the fence); if it stalls, they
+// resume rather than wait for a user. An unreachable agent may be just one missed poll, so it gets until spec.maxPause.
 func (d *decision) copyForward() phase.Outcome {
 	outcome := phase.First(d.fenceColdCopy, d.runAgent, d.seed, d.awaitCopy, d.finishCopy)
 	stalled := apimeta.FindStatusCondition(outcome.Conditions(), v1alpha1.StalledCondition)
@@ -76,8 +76,8 @@ func (d *decision) copyForward() phase.Outcome {
 	return outcome
 }
 
-// finishCopy gives the target the source's backups. A Cold copy keeps its fence for the cutover, so it waits for the
-// target here. Any other waits before it raises one.
+// finishCopy copies the source's EtcdBackups for the target. If writes are already paused, as in a Cold copy, it also
+// waits for the target to be healthy. Otherwise cutOver does that before it pauses them.
 func (d *decision) finishCopy() phase.Outcome {
 	switch {
 	case d.Backups.Missing:

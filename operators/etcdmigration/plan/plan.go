@@ -180,7 +180,7 @@ type Seal struct {
 	FromRevision, ToRevision, MinRevision int64
 }
 
-// Backups is how far the target is backed up as the source is.
+// Backups is the state of the EtcdBackups that are copied from the source to back up the target.
 type Backups struct {
 	// Missing is true if an EtcdBackup of the source has no copy for the target, and the target has none of its own.
 	Missing bool

@@ -109,7 +109,7 @@ func (d *decision) cleanUp() Plan {
 	return d.plan
 }
 
-// run keeps the agents running, and proceeds if one has responded.
+// runAgents plans to keep the agent pods running, and proceeds if one has responded.
 func (d *decision) run(workload Workload) phase.Outcome {
 	if d.SetupProblem.Reason == "" {
 		d.plan.Workload = workload

@@ -32,8 +32,8 @@ func Find[T any, P Object[T]](ctx context.Context, r client.Reader, key client.O
 	return object, nil
 }
 
-// FindOwned is Find for an object that an owner controls. Another's object of that name is not returned, and so neither
-// overwritten nor deleted; it sets conflict.
+// FindOwned is Find for an object that owner controls. If the object exists but owner does not control it, FindOwned
+// sets conflict and returns nil, so that the caller neither overwrites nor deletes it.
 func FindOwned[T any, P Object[T]](
 	ctx context.Context, r client.Reader, owner metav1.Object, kind, name string, conflict *agentpod.Problem,
 ) (*T, error) {
@@ -63,11 +63,11 @@ func Delete[T any, P Object[T]](ctx context.Context, c client.Client, objects ..
 		if object == nil {
 			continue
 		}
-		var same client.Preconditions
+		var preconditions client.Preconditions
 		if uid := object.GetUID(); uid != "" {
-			same.UID = &uid
+			preconditions.UID = &uid
 		}
-		err = errors.Join(err, client.IgnoreNotFound(c.Delete(ctx, object, same)))
+		err = errors.Join(err, client.IgnoreNotFound(c.Delete(ctx, object, preconditions)))
 	}
 	return err
 }

@@ -67,7 +67,7 @@ func NewFiles(stored Files, prefix string, now time.Time) (f Files, err error) {
 	return f, err
 }
 
-// Section returns the files with a prefix, without it.
+// Section returns the files whose names start with prefix, with the prefix removed from the names.
 func (f Files) Section(prefix string) Files {
 	section := Files{}
 	for key, content := range f {

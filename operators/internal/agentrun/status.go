@@ -38,11 +38,11 @@ func Result(recheck time.Duration, actErr, reportErr error) (reconcile.Result, e
 // failed step is retried at a fixed interval: a growing back-off would keep a cluster stopped, or its clients paused,
 // after the cause is gone.
 func Advance[T any, P Object[T]](
-	ctx context.Context, direct client.Reader, key client.ObjectKey,
+	ctx context.Context, apiReader client.Reader, key client.ObjectKey,
 	step func(context.Context, P) (time.Duration, error), forget func(client.ObjectKey),
 ) reconcile.Result {
 	var recheck time.Duration
-	operation, err := Find[T, P](ctx, direct, key)
+	operation, err := Find[T, P](ctx, apiReader, key)
 	if operation != nil {
 		recheck, err = step(ctx, operation)
 	} else if err == nil {

@@ -13,9 +13,9 @@ import (
 //go:embed known
 var known embed.FS
 
-// Types returns the flags of a program's minor version, such as 1.36, with their types; nothing if it is not known.
-func Types(program, series string) map[string]string {
-	raw, _ := known.ReadFile("known/" + program + "-" + series + ".txt")
+// Types returns the flags of a component's minor version, such as 1.36, with their types; nothing if it is not known.
+func Types(component, series string) map[string]string {
+	raw, _ := known.ReadFile("known/" + component + "-" + series + ".txt")
 	types := map[string]string{}
 	for line := range strings.Lines(string(raw)) {
 		name, kind, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -36,8 +36,8 @@ func KnownNames(series, kind string) (names []string) {
 }
 
 // DidYouMean returns the end of an error message: the most similar known flag, or else general advice.
-func DidYouMean(name string, flagsOf []string) string {
-	if best := NearestName(name, flagsOf); best != "" {
+func DidYouMean(name string, knownFlags []string) string {
+	if best := NearestName(name, knownFlags); best != "" {
 		return fmt.Sprintf("; did you mean --%s?", best)
 	}
 	return "; check its documentation, or remove the flag"

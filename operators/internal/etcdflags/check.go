@@ -15,8 +15,8 @@ import (
 // Check returns what is wrong with the first of the user's flags that etcd must not or would not start with, or "".
 func (m Member) Check() string {
 	for _, arg := range m.Extra {
-		if wrong := cmp.Or(Unknown(m.Version, arg.Name), m.checkArg(arg)); wrong != "" {
-			return wrong
+		if problem := cmp.Or(Unknown(m.Version, arg.Name), m.checkArg(arg)); problem != "" {
+			return problem
 		}
 	}
 	flags := m.flags()

@@ -39,13 +39,13 @@ type Member struct {
 // Without turns off newer behavior, to reproduce the pod templates of earlier releases. The flags are part of a
 // template's hash, so any further change to them needs a field here.
 type Without struct {
-	// Merging adds the user's feature gates to ours, and keeps the kubelet from expanding variables in the user's values.
+	// Merging turns off the merging of the user's feature gates with ours, and the escaping of $(VAR) in their values.
 	Merging bool
-	// HashChecks compare the members at each compaction, which reads the data anyway.
+	// HashChecks turns off the comparison of the members' hashes at each compaction, which reads the data anyway.
 	HashChecks bool
-	// SlowProgress notifies idle watches only as often as it takes to keep them ahead of compaction: kube-apiserver requests
-	// progress whenever a read waits for its cache. A watch can go two intervals without one, and preset XL compacts
-	// every 150 seconds.
+	// SlowProgress, if set, sends idle watches a progress notification every 5 seconds, not every minute. They need one only
+	// between two compactions, as kube-apiserver requests more when a read waits. A watch can go two intervals without one,
+	// which is still less than the 150 seconds between compactions of preset XL.
 	SlowProgress bool
 }
 

@@ -48,8 +48,8 @@ func (c Cluster) ForbidEmptyStart(pod *corev1.PodSpec) {
 	etcd.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError // The log shows that data is missing.
 }
 
-// KnownIdentity is the identity in a cluster's status, unless its tenant's copy has a later revision of the same
-// cluster and no user has accepted the loss. Either may be nil.
+// KnownIdentity returns ec's status.identity. It prefers copied, the tenant's copy of it, if that shows a later revision
+// of the same cluster and no user has accepted the data loss. Both arguments may be nil.
 func KnownIdentity(ec *v1alpha1.EtcdCluster, copied *v1alpha1.EtcdIdentity) *v1alpha1.EtcdIdentity {
 	if ec == nil || ec.Status.Identity == nil {
 		return copied

@@ -117,14 +117,14 @@ func (w Workload) statefulSet(objects Set, template corev1.PodTemplateSpec, hist
 	return set
 }
 
-// minAvailable sizes the PodDisruptionBudget. It is 0 for an unguarded single member, whose budget would block drains.
+// minAvailable sizes the PodDisruptionBudget. A single member gets none (0) unless requested, as it would block drains.
 func (w Workload) minAvailable() int32 {
-	grown := drainapi.Members(w.Cluster, w.Spec.Members) // A node drain scales a single member up while it moves.
+	drainSize := drainapi.Members(w.Cluster, w.Spec.Members) // A node drain scales a single member up while it moves.
 	switch {
-	case grown > w.Spec.Members && w.Spec.SingleEndpoint: // A client knows only one member, so none may be evicted.
-		return grown
-	case grown > w.Spec.Members:
-		return grown/2 + 1
+	case drainSize > w.Spec.Members && w.Spec.SingleEndpoint: // A client knows only one member, so none may be evicted.
+		return drainSize
+	case drainSize > w.Spec.Members:
+		return drainSize/2 + 1
 	case w.voters() > 1:
 		return w.voters()/2 + 1
 	case !w.isStopped() && (w.Spec.GuardSingle || drainapi.IsGuarded(w.Cluster)):

@@ -73,8 +73,8 @@ func StopsEtcd(tc *v1alpha1.TenantCluster) bool {
 	return tc != nil && tc.Status.Hibernation != nil && tc.Status.Hibernation.StopEtcd
 }
 
-// Fits reports whether a stored Spec was derived from the deployed template or has led to it. Otherwise an older release
-// has deployed that template since, and the Spec's own could downgrade etcd.
+// Fits reports whether a stored Spec may be applied: its template is nil, deployed, rolled back, or meant to replace the
+// deployed one. Otherwise an older operator release has changed the StatefulSet, and the Spec could downgrade etcd.
 func (s Spec) Fits(d Deployed) bool {
 	return s.Template == nil || d.Hash == s.Replaces || d.Hash == s.Template.Annotations[HashAnnotation] || d.History.Rejects(*s.Template)
 }

@@ -140,7 +140,7 @@ func (w Workload) Replicas() int32 {
 	return wanted
 }
 
-// scale is the StatefulSet's new spec.replicas.
+// statefulSetReplicas is the StatefulSet's new spec.replicas.
 func (w Workload) scale() int32 {
 	if w.isStopped() {
 		return 0

@@ -31,12 +31,12 @@ func Holds(ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim) bool {
 // Conflict names the operation that excludes the claim, such as "EtcdMigration move". It is empty if there is none.
 // Neither the reader nor the cluster may come from a cache.
 func Conflict(
-	ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim,
+	ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim,
 ) (string, error) {
 	if Holds(ec, claim) {
 		return "", nil
 	}
-	others, err := Others(ctx, direct, ec, claim.UID)
+	others, err := Others(ctx, apiReader, ec, claim.UID)
 	if lock := ec.Status.Lock; lock != nil {
 		others = others.With(disruption.Restore, lock.Kind+" "+lock.Name)
 	}
@@ -44,18 +44,18 @@ func Conflict(
 }
 
 // Others returns the migrations and mirrors that use a cluster, except the one with this UID.
-func Others(ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster, uid string) (disruption.Running, error) {
-	live, err := Live(ctx, direct, ec)
+func Others(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, uid string) (disruption.Running, error) {
+	live, err := Live(ctx, apiReader, ec)
 	claimed := &v1alpha1.EtcdCluster{Status: v1alpha1.EtcdClusterStatus{Operations: live}}
 	return disruption.OfOthers(uid, nil, claimed), err
 }
 
 // Live returns the cluster's claims whose objects still exist.
-func Live(ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster) (live []v1alpha1.EtcdOperationClaim, _ error) {
+func Live(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster) (live []v1alpha1.EtcdOperationClaim, _ error) {
 	for _, claim := range ec.Status.Operations {
 		holder := &metav1.PartialObjectMetadata{}
 		holder.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(claim.Kind))
-		switch err := direct.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: claim.Name}, holder); {
+		switch err := apiReader.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: claim.Name}, holder); {
 		case apierrors.IsNotFound(err):
 		case err != nil:
 			return nil, fmt.Errorf("reading %s %s: %w", claim.Kind, claim.Name, err)
@@ -69,12 +69,12 @@ func Live(ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster) (
 // Acquire records the claim in ec, unless Conflict names another operation. It writes nothing if the claim is held, so
 // call it in every reconcile: the EtcdCluster may have been recreated. Retry after a conflict error.
 func Acquire(
-	ctx context.Context, c client.Client, direct client.Reader, ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim,
+	ctx context.Context, c client.Client, apiReader client.Reader, ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim,
 ) (conflict string, err error) {
-	if conflict, err = Conflict(ctx, direct, ec, claim); conflict != "" || err != nil || Holds(ec, claim) {
+	if conflict, err = Conflict(ctx, apiReader, ec, claim); conflict != "" || err != nil || Holds(ec, claim) {
 		return conflict, err
 	}
-	live, err := Live(ctx, direct, ec)
+	live, err := Live(ctx, apiReader, ec)
 	if err != nil {
 		return "", err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-// AdmitPreflight gives a preflight pod a size that admission accepts, or returns the refusal. The pod's own size suits a
-// tight quota; that of a member suits a LimitRange with a minimum.
+// AdmitPreflight sets resources on a preflight pod that pass admission in a dry run, or returns why none do. It tries
+// the pod's own, which fit a tight quota, and then an etcd member's, which satisfy a LimitRange's minimum.
 func AdmitPreflight(ctx context.Context, c client.Client, pod *corev1.Pod, member corev1.ResourceRequirements) (refusal string, _ error) {
 	resources := &pod.Spec.Containers[0].Resources
 	for _, size := range []corev1.ResourceRequirements{*resources, member} {

@@ -175,12 +175,12 @@ func parseAlarms(problems []string) []plan.Alarm {
 func (a Access) Metrics(ctx context.Context, baseURL string, names ...string) map[string]float64 {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	trust, trustErr := a.Credentials.TLSConfig()
+	tlsConfig, tlsErr := a.Credentials.TLSConfig()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, baseURL+"/metrics", nil)
-	if err != nil || trustErr != nil {
+	if err != nil || tlsErr != nil {
 		return nil
 	}
-	transport := &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}
+	transport := &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}
 	if a.Dialer != nil {
 		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return a.Dialer(ctx, address) }
 	}

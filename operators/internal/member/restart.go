@@ -23,12 +23,12 @@ type Restart struct {
 	Delete func() error
 }
 
-// Restart deletes the member's pod, unless the pod is all that keeps its deleted claim, and with it the data. Only the
-// membership controller deletes such a pod, once other members have the data. direct must not be a cache.
-func (a Access) Restart(ctx context.Context, c client.Client, direct client.Reader, r Restart) error {
+// Restart deletes the member's pod. It does nothing if the pod's PVC is being deleted, since the data would then be
+// lost; the membership controller deletes such a pod once other members have the data. apiReader must be uncached.
+func (a Access) Restart(ctx context.Context, c client.Client, apiReader client.Reader, r Restart) error {
 	log, claim := ctrl.LoggerFrom(ctx).WithValues("pod", client.ObjectKeyFromObject(r.Pod)), &corev1.PersistentVolumeClaim{}
 	key := client.ObjectKey{Namespace: r.Pod.Namespace, Name: etcdnames.DataVolume + "-" + r.Pod.Name}
-	if err := direct.Get(ctx, key, claim); client.IgnoreNotFound(err) != nil {
+	if err := apiReader.Get(ctx, key, claim); client.IgnoreNotFound(err) != nil {
 		return err
 	}
 	if !claim.DeletionTimestamp.IsZero() {
@@ -62,11 +62,11 @@ func (a Access) handOver(ctx context.Context, endpoint string) error {
 	}
 	for _, other := range s.Members {
 		if other.ID != s.MemberID && !other.Learner {
-			refused := a.MoveLeader(ctx, endpoint, other.ID)
-			if refused == nil {
+			moveErr := a.MoveLeader(ctx, endpoint, other.ID)
+			if moveErr == nil {
 				return nil
 			}
-			err = errors.Join(err, refused)
+			err = errors.Join(err, moveErr)
 		}
 	}
 	return err

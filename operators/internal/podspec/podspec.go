@@ -71,13 +71,13 @@ func Avoid(pod *corev1.PodSpec, peers map[string]string, topologyKeys ...string)
 	}
 }
 
-// PlaceLike lets a pod run where another may run, with the same images.
+// PlaceLike copies another pod's pull secrets, node selector, tolerations, priority class and runtime class.
 func PlaceLike(pod *corev1.PodSpec, other corev1.PodSpec) {
 	pod.ImagePullSecrets, pod.NodeSelector, pod.Tolerations = other.ImagePullSecrets, other.NodeSelector, other.Tolerations
 	pod.PriorityClassName, pod.RuntimeClassName = other.PriorityClassName, other.RuntimeClassName
 }
 
-// OtherVersion reports whether two images have the same name, but differ in their tags or digests.
+// DifferOnlyInVersion reports whether two images have the same name, but differ in their tags or digests.
 func OtherVersion(a, b string) bool {
 	name := func(image string) string {
 		image, _, _ = strings.Cut(image, "@")

@@ -46,12 +46,12 @@ func Change(ctx context.Context, c client.Client, object client.Object, edit fun
 func Merge[T any, P interface {
 	*T
 	client.Object
-}](ctx context.Context, c client.Client, direct client.Reader, observed P, edit func(P)) error {
+}](ctx context.Context, c client.Client, apiReader client.Reader, observed P, edit func(P)) error {
 	latest := observed.DeepCopyObject().(P)
 	return client.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		if latest == nil {
 			latest = new(T)
-			if err := direct.Get(ctx, client.ObjectKeyFromObject(observed), latest); err != nil || latest.GetUID() != observed.GetUID() {
+			if err := apiReader.Get(ctx, client.ObjectKeyFromObject(observed), latest); err != nil || latest.GetUID() != observed.GetUID() {
 				return err
 			}
 		}

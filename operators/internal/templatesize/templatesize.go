@@ -30,7 +30,7 @@ func Of(
 	if t == nil {
 		return initial, nil
 	}
-	if _, decided := t.Spec.Sizing.Auxiliary.Lookup(c.Name); !decided {
+	if _, hasSize := t.Spec.Sizing.Auxiliary.Lookup(c.Name); !hasSize {
 		return initial, nil
 	}
 	var ns corev1.Namespace
@@ -43,7 +43,7 @@ func Of(
 	return c.Size(t, initial), nil
 }
 
-// Set gives a container a size, and keeps the amounts that the size does not have.
+// Set copies the requests and limits in size to a container. Resources that size does not list are kept.
 func Set(container *corev1.Container, size corev1.ResourceRequirements) {
 	maps.Copy(container.Resources.Requests, size.Requests)
 	maps.Copy(container.Resources.Limits, size.Limits)
@@ -65,7 +65,7 @@ func Watch(
 		}
 		return all
 	}
-	updated := predicate.Funcs{CreateFunc: func(event.CreateEvent) bool { return false }}
+	skipCreates := predicate.Funcs{CreateFunc: func(event.CreateEvent) bool { return false }}
 	return b.Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(ofNamespace),
-		builder.WithPredicates(updated, predicate.AnnotationChangedPredicate{}))
+		builder.WithPredicates(skipCreates, predicate.AnnotationChangedPredicate{}))
 }

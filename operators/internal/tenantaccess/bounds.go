@@ -32,7 +32,7 @@ var errResponseTooLarge = fmt.Errorf("%w: a response is larger than %d MiB", Err
 // largeResponses is a semaphore that limits how many large responses are in memory, across all tenants.
 var largeResponses = make(chan struct{}, 2)
 
-// bounded is an http.RoundTripper that enforces the limits for one connection.
+// boundedTransport is an http.RoundTripper that enforces the limits for one connection.
 type bounded struct {
 	next            *http.Transport
 	factor          int64

@@ -87,9 +87,9 @@ func (c *Connection) Clientset() *kubernetes.Clientset {
 func (c *Connection) Close() { c.transport.close() }
 
 // Open is Connect for a caller that has the credentials. It leaves CABundle empty.
-func Open(tc *v1alpha1.TenantCluster, trust *tls.Config, options ...Option) (_ *Connection, err error) {
+func Open(tc *v1alpha1.TenantCluster, tlsConfig *tls.Config, options ...Option) (_ *Connection, err error) {
 	b := &bounded{factor: 1, next: &http.Transport{
-		TLSClientConfig: trust, ForceAttemptHTTP2: true, MaxResponseHeaderBytes: maxHeaderBytes,
+		TLSClientConfig: tlsConfig, ForceAttemptHTTP2: true, MaxResponseHeaderBytes: maxHeaderBytes,
 		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSHandshakeTimeout: dialTimeout, IdleConnTimeout: requestTimeout,
 	}}
 	for _, option := range options {
@@ -129,13 +129,13 @@ func Connect(
 	if len(bundle) == 0 {
 		return nil, fmt.Errorf("the Secret %s is %w: it has no ca.crt", client.ObjectKeyFromObject(serving), ErrInvalid)
 	}
-	trust, err := rest.TLSConfigFor(&rest.Config{
+	tlsConfig, err := rest.TLSConfigFor(&rest.Config{
 		TLSClientConfig: rest.TLSClientConfig{CAData: bundle, CertData: pair.Cert, KeyData: pair.Key},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(serving), ErrInvalid, err)
 	}
-	connection, err := Open(tc, trust, options...)
+	connection, err := Open(tc, tlsConfig, options...)
 	connection.CABundle = bundle
 	return connection, err
 }

@@ -48,11 +48,11 @@ func For[T any, P interface {
 	}
 }
 
-// Reader returns the reader for the Secrets of a tenant that may be another shard's, and so missing from the cache. It
-// returns direct for nil.
-func Reader(ctx context.Context, tenant *v1alpha1.TenantCluster, cache, direct client.Reader) client.Reader {
+// Reader returns the reader for a tenant's Secrets: the cache if this shard owns the tenant, and otherwise apiReader,
+// because the cache lacks the objects of other shards. tenant may be nil.
+func Reader(ctx context.Context, tenant *v1alpha1.TenantCluster, cache, apiReader client.Reader) client.Reader {
 	if tenant != nil && shard.From(ctx).Owns(ctx, client.ObjectKeyFromObject(tenant)) {
 		return cache
 	}
-	return direct
+	return apiReader
 }

@@ -88,7 +88,7 @@ func (d *decision) startOperations(g *group) {
 	}
 }
 
-// quiet reports whether the group has no operation and no unhealthy or pending node, so a non-urgent drain may start.
+// isIdle reports whether the group has no operation and no unhealthy or pending node, so a non-urgent drain may start.
 func (g *group) quiet() bool {
 	return len(g.operations) == 0 && len(g.unhealthy) == 0 && g.upcoming+g.granted == 0
 }
@@ -177,7 +177,7 @@ func hasBackoff(backoffs []v1alpha1.NodeGroupBackoff, node, component string) bo
 // backoff is how long an operation is not repeated on a node.
 const backoff = 30 * time.Minute
 
-// backOffAndDrop records a backoff against repeating an operation, and deletes the operation once that is stored.
+// backOffAndDelete records a backoff against repeating an operation, and deletes the operation once that is stored.
 func (d *decision) backOffAndDrop(g *group, op *v1alpha1.NodeOperation, failure string) {
 	node, component := nodeOf(op), op.Annotations[componentAnnotation]
 	if hasBackoff(g.Status.Backoffs, node, component) {
@@ -189,7 +189,7 @@ func (d *decision) backOffAndDrop(g *group, op *v1alpha1.NodeOperation, failure 
 	}
 }
 
-// drop deletes an operation. If it has not finished, that cancels it and uncordons its node.
+// deleteOperation deletes an operation. If it has not finished, that cancels it and uncordons its node.
 func (g *group) drop(op *v1alpha1.NodeOperation) {
 	g.out.DeleteOperations = append(g.out.DeleteOperations, op)
 }

@@ -23,7 +23,7 @@ func (g *group) packs() bool {
 	return !g.inactive && g.packing != nil && g.packing.Mode == v1alpha1.ModeAuto
 }
 
-// measure compares each node's usage and memory requests with the limits of packing.
+// computeLoads compares each node's usage and memory requests with the limits of packing.
 func (d *decision) measure(g *group) {
 	if g.packing == nil || g.packing.Mode == v1alpha1.ModeOff {
 		return
@@ -52,7 +52,7 @@ func (d *decision) measure(g *group) {
 	}
 }
 
-// reserve limits the simulation's free capacity on packed nodes, so that moves leave them headroom for load spikes.
+// reservePackingHeadroom caps the simulated free capacity of packed nodes, so that moves leave some for load spikes.
 func reserve(cluster *nodefit.Cluster, groups []*group) {
 	for _, g := range groups {
 		for name, l := range g.loads {

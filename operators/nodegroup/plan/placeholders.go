@@ -134,19 +134,19 @@ func (d *decision) syncPlaceholders(g *group) {
 	if g.Spec.Paused {
 		return
 	}
-	wanted, vacated := d.wantedPlaceholders(g), d.nodesForGrowth()
+	wanted, nodesToVacate := d.wantedPlaceholders(g), d.nodesForGrowth()
 	for _, pod := range d.Cluster.Pods {
 		if pod.Labels[v1alpha1.PlaceholderLabel] == "" || !metav1.IsControlledBy(pod, g.NodeGroup) {
 			continue
 		}
-		if pod.DeletionTimestamp == nil && (wanted[pod.Name] == nil || nodefit.IsFinished(pod) || vacated[pod.Spec.NodeName]) {
+		if pod.DeletionTimestamp == nil && (wanted[pod.Name] == nil || nodefit.IsFinished(pod) || nodesToVacate[pod.Spec.NodeName]) {
 			g.out.DeletePlaceholders = append(g.out.DeletePlaceholders, pod)
 		}
 		delete(wanted, pod.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		// A new headroom pod could take the capacity that was just freed for a scale-up.
-		if pod := wanted[name]; len(vacated) == 0 || pod.Labels[v1alpha1.PlaceholderLabel] != "headroom" {
+		if pod := wanted[name]; len(nodesToVacate) == 0 || pod.Labels[v1alpha1.PlaceholderLabel] != "headroom" {
 			g.out.CreatePlaceholders = append(g.out.CreatePlaceholders, pod)
 		}
 	}

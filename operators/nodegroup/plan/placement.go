@@ -44,8 +44,8 @@ func (d *decision) placeDemand(groups []*group) {
 	}
 }
 
-// leaveToAutoscaler assigns a pod that must leave a packed node to the catch-all group, unless another provider is
-// responsible. That group's autoscaler chooses the machines, so the group records only that it needs one node.
+// leaveToAutoscaler has the catch-all group request a node for a pod that must move, if the pod's group uses packing and
+// has no provider of its own. The autoscaler chooses the machines, so the request is always counted as one node.
 func (d *decision) leaveToAutoscaler(dem *demand) bool {
 	g := d.catchAll
 	if g == nil || !g.providerOK || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto || dem.running == nil {
@@ -68,14 +68,14 @@ func cheaperFirst(a, b *group) int {
 func (p *placement) placeOnExisting(dem *demand) bool {
 	p.cluster.UseWithheld = dem.kind != hotPod // A pod off an overloaded node must leave packing's headroom free.
 	if dem.kind == blockedGrowth {
-		home, mark := dem.running.Spec.NodeName, p.cluster.Mark()
+		home, checkpoint := dem.running.Spec.NodeName, p.cluster.Mark()
 		p.cluster.Remove(dem.running)
 		if p.cluster.Fits(dem.pod, home) == "" { // The larger pod fits on its current node.
 			p.cluster.Add(dem.pod, home)
 			dem.node = home
 			return true
 		}
-		p.cluster.Rollback(mark)
+		p.cluster.Rollback(checkpoint)
 	}
 	dem.node, _ = p.cluster.Place(dem.pod, dem.volumes...)
 	return dem.node != ""
@@ -87,8 +87,8 @@ func (g *group) mayGrow() bool {
 		g.size+g.granted < g.Spec.MaxNodes
 }
 
-// addExpectedNodes adds the nodes that are on their way, and those that minNodes calls for. A further node counts as
-// granted if the group may request it, and otherwise as denied.
+// addExpectedNodes simulates the nodes that are already requested, and those still needed to reach spec.minNodes. The
+// latter count in nodesToRequest if the group may grow, and otherwise in nodesDenied.
 func (p *placement) addExpectedNodes() {
 	for _, g := range p.groups {
 		for i := int32(0); i < g.upcoming && !g.joinTimedOut; i++ {
@@ -128,11 +128,11 @@ func (p *placement) placeOnFuture(dem *demand, denied bool) bool {
 }
 
 func (p *placement) placeOnNewNode(dem *demand, g *group) bool {
-	mark := p.cluster.Mark()
+	checkpoint := p.cluster.Mark()
 	name := p.addNode(g)
 	p.cluster.Remove(dem.pod)
 	if p.cluster.Fits(dem.pod, name, dem.volumes...) != "" {
-		p.cluster.Rollback(mark)
+		p.cluster.Rollback(checkpoint)
 		delete(p.future, name)
 		return false
 	}

@@ -44,12 +44,12 @@ func (d *decision) rollOut(g *group) {
 	}
 }
 
-// updated returns a copy of the node with the template's labels and taints. It records no batch revision or time.
+// withTemplateMetadata returns a copy of the node with the template's labels and taints, outside any rollout batch.
 func (g *group) updated(node *corev1.Node) *corev1.Node {
 	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
 }
 
-// stable returns a copy of the node with the stable revision's labels and taints, or with none if it is not selected.
+// withStableMetadata returns a copy of the node with the stable revision's labels and taints, if that selects the node.
 func (g *group) stable(node *corev1.Node) *corev1.Node {
 	if stable := g.out.Status.Rollout.Stable; stable != nil {
 		selector, err := metav1.LabelSelectorAsSelector(&stable.Selector)

@@ -93,7 +93,7 @@ func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 	if c.received[node.Name] || c.dataLostWith(node.Name) != "" {
 		return false
 	}
-	mark := c.cluster.Mark()
+	checkpoint := c.cluster.Mark()
 	c.cluster.Exclude(node.Name)
 	var destinations []string
 	for _, pod := range c.movablePods(node.Name) {
@@ -104,7 +104,7 @@ func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 		}
 	}
 	if slices.Contains(destinations, "") || !c.demandFits() || c.planDrain(node.Name).Problem.Reason != "" {
-		c.cluster.Rollback(mark)
+		c.cluster.Rollback(checkpoint)
 		return false
 	}
 	for _, destination := range destinations {

@@ -15,7 +15,7 @@ import (
 // maxListedDemand is the length of status.demand.
 const maxListedDemand = 10
 
-// scaleOut requests the nodes that placeDemand has allowed (granted), and reports those that it has not (denied).
+// scaleOut requests the new nodes that placeDemand has planned, and reports those that the group may not request.
 func (d *decision) scaleOut(g *group) {
 	status := &g.out.Status
 	var causes []string

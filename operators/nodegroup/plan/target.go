@@ -98,18 +98,18 @@ func (t *target) owns(pod *corev1.Pod) bool {
 
 // blocked reports whether the scaler would grow the component now if its nodes had the capacity.
 func (t *target) blocked() bool {
-	held := t.component.Held
+	held := t.component.Held // The resize that a guard of the scaler is blocking, or nil.
 	return held != nil && held.Guard == nodeCapacityGuard && t.scaler.Status.Mode.Up == v1alpha1.ModeAuto
 }
 
-// grown returns the pod with the requests that the scaler wants, or nil if they are no larger.
+// scaledUpPod returns the pod with the requests that the scaler wants, or nil if they are no larger.
 func (t *target) grown(pod *corev1.Pod, node *corev1.Node) *corev1.Pod {
-	held := t.component.Held.Wants
-	has, wants := amountsOf(t.component.Size.Requests), amountsOf(held.Requests)
-	if limit := amountsOf(held.Limits).Memory; limit > node.Status.Allocatable.Memory().Value() {
-		wants.Memory = limit // The scaler grants no limit above the node's size, so only a larger node helps.
+	desired := t.component.Held.Wants // The size that the blocked scale-up would set.
+	current, wanted := amountsOf(t.component.Size.Requests), amountsOf(desired.Requests)
+	if limit := amountsOf(desired.Limits).Memory; limit > node.Status.Allocatable.Memory().Value() {
+		wanted.Memory = limit // The scaler grants no limit above the node's size, so only a larger node helps.
 	}
-	return withExtra(pod, wants.CPU-has.CPU, wants.Memory-has.Memory)
+	return withExtra(pod, wanted.CPU-current.CPU, wanted.Memory-current.Memory)
 }
 
 func amountsOf(q v1alpha1.Quantities) nodepack.Sample {

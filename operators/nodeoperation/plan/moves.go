@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
-// original returns the pod that is being moved, not its replacement. It returns nil once that pod is gone.
+// originalPod returns the pod that is being moved, not its replacement. It returns nil once that pod is gone.
 func (r *run) original(m v1alpha1.ActiveMove) *corev1.Pod {
 	if pod := r.planner.Pod(m.Namespace, m.Name); pod != nil && pod.UID == m.UID && !r.planner.IsGone(pod) {
 		return pod
@@ -35,14 +35,14 @@ func countReady(pods []*corev1.Pod) (ready int32) {
 func (r *run) dropFinishedMoves() {
 	var remaining []v1alpha1.ActiveMove
 	for _, m := range r.Status.Moves {
-		if !r.hasFinished(&m) {
+		if finished := r.hasFinished(&m); !finished {
 			remaining = append(remaining, m)
 		}
 	}
 	r.Status.Moves = remaining
 }
 
-func (r *run) hasFinished(m *v1alpha1.ActiveMove) bool {
+func (r *run) hasFinished(m *v1alpha1.ActiveMove) (finished bool) {
 	if m.EtcdCluster != "" {
 		return r.memberHasMoved(m)
 	}
@@ -50,7 +50,7 @@ func (r *run) hasFinished(m *v1alpha1.ActiveMove) bool {
 	return r.original(*m) == nil && countReady(pods) >= min(m.ReadyPods, int32(len(pods)))
 }
 
-// memberHasMoved reports whether an etcd member's move is over. It sets m.Shrinking to undo a temporary scale-up.
+// updateMemberMove sets m.Shrinking once a temporary scale-up of etcd can be undone, and reports whether m is over.
 func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 	ec := r.planner.EtcdCluster(m.EtcdCluster)
 	if ec == nil || r.shouldAbandon(*m, ec) {

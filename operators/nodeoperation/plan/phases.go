@@ -20,7 +20,7 @@ import (
 // budgetTimeout is how long a pod's controller gets to repair its PodDisruptionBudget.
 const budgetTimeout = 2 * time.Minute
 
-// follows reports whether another tool cordons and drains the nodes, and this operation only assists it.
+// isFollowMode reports whether another tool cordons and drains the nodes, and this operation only assists it.
 func (r *run) follows() bool { return r.spec.Mode == v1alpha1.NodeOperationFollow }
 
 func (r *run) paused() phase.Outcome {

@@ -115,7 +115,7 @@ func (r *Reconciler) activeCluster(ctx context.Context, tc *v1alpha1.TenantClust
 }
 
 // PauseCause returns why Cluster API has paused the tenant; "" if it has not.
-func PauseCause(ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCluster) (string, error) {
+func PauseCause(ctx context.Context, apiReader client.Reader, tc *v1alpha1.TenantCluster) (string, error) {
 	if _, paused := tc.Annotations[PausedAnnotation]; paused {
 		return "it has the annotation " + PausedAnnotation, nil
 	}
@@ -123,7 +123,7 @@ func PauseCause(ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCl
 	if owner == nil {
 		return "", nil
 	}
-	if _, paused, err := readCluster(ctx, direct, tc, owner.APIVersion); !paused {
+	if _, paused, err := readCluster(ctx, apiReader, tc, owner.APIVersion); !paused {
 		return "", err
 	}
 	return "Cluster " + owner.Name + " has spec.paused", nil
@@ -131,11 +131,11 @@ func PauseCause(ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCl
 
 // readCluster reads the tenant's owner, which is empty if it or its CRD does not exist.
 func readCluster(
-	ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCluster, apiVersion string,
+	ctx context.Context, apiReader client.Reader, tc *v1alpha1.TenantCluster, apiVersion string,
 ) (cluster *unstructured.Unstructured, paused bool, _ error) {
 	cluster, name := &unstructured.Unstructured{}, Owner(tc).Name
 	cluster.SetGroupVersionKind(schema.FromAPIVersionAndKind(apiVersion, "Cluster"))
-	err := direct.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: name}, cluster)
+	err := apiReader.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: name}, cluster)
 	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
 		return nil, false, fmt.Errorf("reading Cluster %s: %w", name, err)
 	}

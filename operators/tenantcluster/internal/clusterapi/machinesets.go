@@ -59,7 +59,7 @@ func withSkippedChecks(current map[string]string, checks string) map[string]stri
 	return next
 }
 
-func (r *Reconciler) syncMachineSets(ctx context.Context, tc *v1alpha1.TenantCluster, cluster string) (problems error) {
+func (r *Reconciler) syncMachineSets(ctx context.Context, tc *v1alpha1.TenantCluster, cluster string) (errs error) {
 	if !r.Manage {
 		return nil
 	}
@@ -77,8 +77,8 @@ func (r *Reconciler) syncMachineSets(ctx context.Context, tc *v1alpha1.TenantClu
 		after := set.DeepCopy()
 		after.SetAnnotations(annotations)
 		if err := r.meta().PatchLocked(ctx, &set, after); client.IgnoreNotFound(err) != nil {
-			problems = errors.Join(problems, fmt.Errorf("annotating MachineSet %s: %w", set.GetName(), err))
+			errs = errors.Join(errs, fmt.Errorf("annotating MachineSet %s: %w", set.GetName(), err))
 		}
 	}
-	return problems
+	return errs
 }

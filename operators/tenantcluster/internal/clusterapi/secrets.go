@@ -33,38 +33,38 @@ func PublishSecrets(ctx context.Context, c metacluster.Client, tc *v1alpha1.Tena
 	if owner == nil {
 		return nil
 	}
-	var problem error
+	var errs error
 	if serving != nil {
-		problem = writeSecret(ctx, c, tc, owner.Name, owner.Name+"-ca",
+		errs = writeSecret(ctx, c, tc, owner.Name, owner.Name+"-ca",
 			map[string][]byte{corev1.TLSCertKey: serving.Data[corev1.ServiceAccountRootCAKey], corev1.TLSPrivateKeyKey: []byte(withheldKey)})
 	}
 	if admin != nil && owner.Name != tc.Name { // With equal names, the tenant's kubeconfig Secret already fits.
-		problem = errors.Join(problem, writeSecret(ctx, c, tc, owner.Name, plan.KubeconfigSecret(owner.Name),
+		errs = errors.Join(errs, writeSecret(ctx, c, tc, owner.Name, plan.KubeconfigSecret(owner.Name),
 			map[string][]byte{kubeconfigKey: admin.Data[kubeconfigKey]}))
 	}
-	return problem
+	return errs
 }
 
 // writeSecret writes a Secret that is garbage-collected with the tenant. It never overwrites another owner's Secret.
 func writeSecret(
 	ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluster, cluster, name string, data map[string][]byte,
 ) error {
-	secret, at := &corev1.Secret{}, client.ObjectKey{Namespace: tc.Namespace, Name: name}
-	err := c.Get(ctx, at, secret)
+	secret, key := &corev1.Secret{}, client.ObjectKey{Namespace: tc.Namespace, Name: name}
+	err := c.Get(ctx, key, secret)
 	if apierrors.IsNotFound(err) { // The cache has only Secrets with a tenant's labels.
-		err = c.Direct.Get(ctx, at, secret)
+		err = c.Direct.Get(ctx, key, secret)
 	}
 	ownedByTenant := func(o metav1.OwnerReference) bool { return o.Kind == "TenantCluster" && o.Name == tc.Name }
 	switch {
 	case client.IgnoreNotFound(err) != nil:
-		return fmt.Errorf("reading Secret %s: %w", at, err)
+		return fmt.Errorf("reading Secret %s: %w", key, err)
 	case err == nil && !slices.ContainsFunc(secret.OwnerReferences, ownedByTenant):
 		return fmt.Errorf("the Secret %s, which Cluster %s needs, exists and is not this tenant's; "+
 			"rename the Cluster, or delete the Secret if no cluster uses it",
-			at, cluster)
+			key, cluster)
 	}
 	before := secret.DeepCopy()
-	secret.Namespace, secret.Name, secret.Type, secret.Data = at.Namespace, name, secretType, data
+	secret.Namespace, secret.Name, secret.Type, secret.Data = key.Namespace, name, secretType, data
 	secret.OwnerReferences = []metav1.OwnerReference{{
 		APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: tc.Name, UID: tc.UID,
 	}}
@@ -78,7 +78,7 @@ func writeSecret(
 		err = c.Update(ctx, secret, client.FieldOwner(metacluster.Owner))
 	}
 	if status.IgnoreConflict(err) != nil {
-		return fmt.Errorf("writing Secret %s: %w", at, err)
+		return fmt.Errorf("writing Secret %s: %w", key, err)
 	}
 	return nil
 }

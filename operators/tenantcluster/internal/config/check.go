@@ -36,17 +36,17 @@ func CheckFlags(in Component, own Flags) string {
 	if err != nil {
 		return err.Error()
 	}
-	wrong := ""
+	problem := ""
 	for _, name := range tenant.SortedKeys(user) {
-		wrong = cmp.Or(wrong, checkArg(in, own, name, types), checkValues(in, name, types[name], user[name]))
+		problem = cmp.Or(problem, checkArg(in, own, name, types), checkValues(in, name, types[name], user[name]))
 	}
 	if in.Name == tenant.ControllerManager {
-		wrong = cmp.Or(wrong, checkNodeMasks(ParsedCIDRs(in.Tenant.Spec.Network.PodCIDRs), user))
+		problem = cmp.Or(problem, checkNodeMasks(ParsedCIDRs(in.Tenant.Spec.Network.PodCIDRs), user))
 	}
-	if wrong == "" {
+	if problem == "" {
 		return ""
 	}
-	return fmt.Sprintf("spec.%s.extraArgs: %s", tenant.SpecField[in.Name], wrong)
+	return fmt.Sprintf("spec.%s.extraArgs: %s", tenant.SpecField[in.Name], problem)
 }
 
 func checkArg(in Component, own Flags, name string, types map[string]string) string {

@@ -65,23 +65,23 @@ func contentFault(in Component, flag string, f MountedFile) tenant.Fault {
 	accepted := Minors[nearestSeries(version)].ConfigVersions[format.kind]
 	content, _ := f.content(in)
 	var file configFile
-	var wrong string
+	var problem string
 	switch err := yaml.Unmarshal(content, &file); {
 	case err != nil:
-		wrong = fmt.Sprintf("is not a valid YAML or JSON %s%s; correct it", format.kind, yamlLine(err))
+		problem = fmt.Sprintf("is not a valid YAML or JSON %s%s; correct it", format.kind, yamlLine(err))
 	case bytes.HasPrefix(bytes.TrimSpace(content), []byte("{")) && !json.Valid(content):
-		wrong = "starts with {, so Kubernetes reads it as JSON, which it is not; use block-style YAML"
+		problem = "starts with {, so Kubernetes reads it as JSON, which it is not; use block-style YAML"
 	case file.Kind != format.kind:
-		wrong = fmt.Sprintf("is not what --%s reads; use kind %s", flag, format.kind)
+		problem = fmt.Sprintf("is not what --%s reads; use kind %s", flag, format.kind)
 	case !slices.Contains(accepted, file.APIVersion):
-		wrong = fmt.Sprintf("has an apiVersion that %s %s does not read; use %s", in.Name, version, accepted[0])
+		problem = fmt.Sprintf("has an apiVersion that %s %s does not read; use %s", in.Name, version, accepted[0])
 	default:
-		wrong = format.check(file)
+		problem = format.check(file)
 	}
-	if wrong == "" {
+	if problem == "" {
 		return tenant.Fault{}
 	}
-	return tenant.Stall(v1alpha1.FileInvalidReason, fmt.Sprintf("%s: key %s of %s %s", f.field, f.key, f.object, wrong))
+	return tenant.Stall(v1alpha1.FileInvalidReason, fmt.Sprintf("%s: key %s of %s %s", f.field, f.key, f.object, problem))
 }
 
 // yamlLine returns the position of a syntax error, if the parser names one.

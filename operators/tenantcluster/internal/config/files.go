@@ -60,8 +60,8 @@ type MountedFile struct {
 	flag      string // the flag that gets the path; set only by fieldFiles
 }
 
-func newMountedFile(at string, source v1alpha1.FileSource, field, flag string) MountedFile {
-	f := MountedFile{path: at, field: field, flag: flag}
+func newMountedFile(filePath string, source v1alpha1.FileSource, field, flag string) MountedFile {
+	f := MountedFile{path: filePath, field: field, flag: flag}
 	if ref := source.Secret; ref != nil {
 		f.object, f.key = FileObject{Secret: true, Name: ref.Name}, ref.Key
 	} else if ref := source.ConfigMap; ref != nil {
@@ -211,17 +211,17 @@ func FileFlagsFault(in Component) tenant.Fault {
 	files, user := MountedFiles(in.Tenant, in.Name), UserFlags(in.Tenant, in.Name)
 	for _, flag := range tenant.SortedKeys(user) {
 		for _, value := range user[flag] {
-			for _, at := range namedPaths(flag, value) {
-				i := slices.IndexFunc(files, func(f MountedFile) bool { return f.path == path.Clean(at) })
-				if i < 0 && !mayExist(in, at) && !runsUnchanged(in, flag, value) {
+			for _, filePath := range namedPaths(flag, value) {
+				i := slices.IndexFunc(files, func(f MountedFile) bool { return f.path == path.Clean(filePath) })
+				if i < 0 && !mayExist(in, filePath) && !runsUnchanged(in, flag, value) {
 					return tenant.Stall(v1alpha1.FileMissingReason, fmt.Sprintf("spec.%[1]s.extraArgs: --%[2]s names the file "+
-						"%.200[3]q, which the pods do not have; add it to spec.%[1]s.files", tenant.SpecField[in.Name], flag, at))
+						"%.200[3]q, which the pods do not have; add it to spec.%[1]s.files", tenant.SpecField[in.Name], flag, filePath))
 				}
 				if i < 0 {
 					continue
 				}
-				if wrong := contentFault(in, flag, files[i]); wrong != (tenant.Fault{}) {
-					return wrong
+				if fault := contentFault(in, flag, files[i]); fault != (tenant.Fault{}) {
+					return fault
 				}
 			}
 		}

@@ -154,8 +154,8 @@ func checkNodeMasks(podCIDRs []netip.Prefix, user Values) string {
 	if len(given) == 0 {
 		return ""
 	}
-	if wrong := checkMaskFamilies(podCIDRs, given); wrong != "" {
-		return wrong
+	if problem := checkMaskFamilies(podCIDRs, given); problem != "" {
+		return problem
 	}
 	for _, pods := range podCIDRs {
 		longest := pods.Addr().BitLen()

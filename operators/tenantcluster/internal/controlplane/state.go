@@ -208,20 +208,20 @@ func (s State) SizeApplied() metav1.Condition {
 	if f := sizing.Refusal(s.Sizing); f.Reason != "" {
 		return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, f.Reason, f.Message)
 	}
-	missing := slices.Clone(s.Sizing.Resizing)
+	resizing := slices.Clone(s.Sizing.Resizing)
 	for _, pod := range s.Pods {
 		if pod.Unsized != "" {
-			missing = append(missing, pod.Name+": "+pod.Unsized)
+			resizing = append(resizing, pod.Name+": "+pod.Unsized)
 		}
 	}
-	slices.Sort(missing)
+	slices.Sort(resizing)
 	if absent := s.absentPods(); len(absent) > 0 {
-		return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
+		return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, resizing...), "; "))
 	}
-	if len(missing) == 0 {
+	if len(resizing) == 0 {
 		return tenant.ConditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "all pods have the desired size")
 	}
-	return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; ")+s.etcdWait(disruption.Resize))
+	return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(resizing, "; ")+s.etcdWait(disruption.Resize))
 }
 
 // absentPods describes the components that have fewer pods than they should.
