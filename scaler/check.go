@@ -27,7 +27,7 @@ var errNeedsReconcile = errors.New("a component needs a reconcile")
 
 // check is the periodic, read-only test of whether a ClusterScaler needs a reconcile; see enqueue.CheckFunc. It reads
 // only from memory. Plain workloads always need a reconcile, and so does any error, which the reconcile then reports.
-func (r *Reconciler) check(ctx context.Context, key client.ObjectKey) (atRest, active bool) {
+func (r *Reconciler) check(ctx context.Context, key client.ObjectKey) (upToDate, checkOften bool) {
 	cs := &v1alpha1.ClusterScaler{}
 	if err := r.Client.Get(ctx, key, cs, client.UnsafeDisableDeepCopy); err != nil || target.TenantOf(cs) == "" {
 		return false, false
@@ -51,7 +51,7 @@ func (e *evaluation) needsFrequentChecks(now time.Time) bool {
 	for i := range e.decisions {
 		d := &e.decisions[i]
 		o := &d.input
-		recentEvent := recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk)
+		recentEvent := recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk) // OOM kill, scale-up, scale-down
 		if o.Probe.Failing || len(d.boosts) > 0 || d.plan.Acts() || recentEvent {
 			return true
 		}

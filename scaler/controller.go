@@ -111,14 +111,14 @@ func (r *Reconciler) scale(
 
 	var requeue enqueue.Requeue
 	results, actErr := r.act(ctx, cs, e)
-	followErr := r.updateRecords(ctx, cs, e, results, &requeue)
+	recordsErr := r.updateRecords(ctx, cs, e, results, &requeue)
 	pruneErr := r.history.Prune(ctx, cs, e.records)
 	statusErr := r.report(ctx, cs, e, results, actErr)
 	if apierrors.IsConflict(statusErr) { // the cached ClusterScaler is stale
 		statusErr = nil
 		requeue.Within(cacheSyncDelay)
 	}
-	if err := errors.Join(actErr, followErr, pruneErr, statusErr); err != nil {
+	if err := errors.Join(actErr, recordsErr, pruneErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
 	for i := range results {

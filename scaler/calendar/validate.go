@@ -9,14 +9,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/policy"
 )
 
-// PolicyProblems describes a ScalingPolicy's windows that are invalid, never open or never end. It is empty if there
-// are none.
+// PolicyProblems describes a ScalingPolicy's windows that are invalid, never open or never end, or returns "".
 func (c *Calendar) PolicyProblems(p *v1alpha1.ScalingPolicy, now time.Time) string {
 	var all []string
 	for i := range p.Spec.Freezes {
 		f := &p.Spec.Freezes[i]
 		switch state := c.At(Window(f), now); {
-		case state.Wrong != "":
+		case state.Wrong != "": // Wrong is the validation error.
 			all = append(all, fmt.Sprintf("spec.freezes[%d]: %s", i, state.Wrong))
 		case state.Endless:
 			all = append(all, fmt.Sprintf("spec.freezes[%d]: the freeze never ends, "+

@@ -44,17 +44,17 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 // scaleUpTarget returns the amount that the profile raises a resource to, or zero if no increase is worthwhile.
 func scaleUpTarget(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	current, target := o.Size.Amount(r), recommendedIncrease(o, p, r)
-	worthwhile := ceilDiv(current*(100+p.Tolerance), 100)
+	minWorthwhile := ceilDiv(current*(100+p.Tolerance), 100)
 	switch {
 	case current == 0 || target <= current:
 		return 0
-	case r == model.MemoryRequest && target*100 <= current*(100+requestMargin)/2: // within half of the margin is noise
+	case r == model.MemoryRequest && target*100 <= current*(100+requestMargin)/2: // ignore a rise of half the margin
 		return 0
 	case r == model.MemoryRequest: // rise by at least the tolerance, so that not every new peak causes a resize
-		return o.Size.With(r, max(target, worthwhile), 0).Requests.Memory
+		return o.Size.With(r, max(target, minWorthwhile), 0).Requests.Memory
 	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > current: // Usage already exceeds the request.
-		return max(target, worthwhile)
-	case target >= worthwhile, r == model.CPU && roundCPU(target) >= worthwhile:
+		return max(target, minWorthwhile)
+	case target >= minWorthwhile, r == model.CPU && roundCPU(target) >= minWorthwhile:
 		return target
 	}
 	return 0

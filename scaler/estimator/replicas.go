@@ -28,8 +28,8 @@ func Replicas(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, ot
 }
 
 func replicasForLoad(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, others []model.Proposal) model.Proposal {
-	if !periods.Crowded.IsZero() { // Crowded is since when requests have lacked APF seats.
-		return replicaForSeats(o, p, periods.Crowded)
+	if exhaustedSince := periods.Crowded; !exhaustedSince.IsZero() { // Requests lack APF seats.
+		return replicaForSeats(o, p, exhaustedSince)
 	}
 	if demand := largestCPUDemand(o, others); demand != nil {
 		return replicaForCPU(o, p, demand, others)
@@ -198,8 +198,9 @@ func TrackReplicas(o *model.Observed, p *model.Policy, causes []model.Cause, nex
 			next.Needed = lastNeeded(o)
 			return
 		}
-		// Start over after a scale-down (Shrunk) or a rollback (Regretted): the period was measured at another size.
-		if o.Shrunk.After(previous.Since) || o.Regretted.After(previous.Since) || previous.Highest >= current {
+		// Restart the idle period after a scale-down or a rollback, because it was measured at another size.
+		lastDecrease, lastRollback := o.Shrunk, o.Regretted
+		if lastDecrease.After(previous.Since) || lastRollback.After(previous.Since) || previous.Highest >= current {
 			previous = model.Idle{}
 		}
 		next.Replicas = extendIdle(previous, o.Now, need, p.DownWindow, o.Target)

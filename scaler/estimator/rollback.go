@@ -13,8 +13,8 @@ import (
 // scalable lists the resources that a scale-down can lower.
 var scalable = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest, model.Replicas}
 
-// Rollback proposes the previous size if a component shows a symptom during the observation period after its last
-// scale-down, which is o.Lowered throughout this file. Back exempts the proposals from the maximum step.
+// Rollback proposes the previous size if the last scale-down (o.Lowered) is still being monitored and has caused
+// trouble, such as an OOM kill or high usage. The proposals set Back, which restores that size in a single step.
 func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (all []model.Proposal) {
 	if _, inWindow := RollbackWindow(o, p); !inWindow {
 		return nil

@@ -22,23 +22,23 @@ const costlyBelowPercent = 40
 // ScaleDownRuleFor returns the scale-down rule for a resource. A request that can be resized in place without changing
 // a limit is lowered as soon as the saving exceeds the tolerance. Any other change waits for a large saving.
 func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) ScaleDownRule {
-	rec := o.Profile.Of(r)
+	rec, recommended := o.Profile.Of(r), recommendedSize(o, p, r)
 	rule := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep}
-	rule.Needs, rule.Worth = rec.UpperEstimate(), recommendedSize(o, p, r)
+	rule.Needs, rule.Worth = rec.UpperEstimate(), recommended
 	switch {
 	case RequestFollowsLoad(o, p, r):
-		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, rule.Worth
+		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, recommended
 	case p.Below == 0 && requestOnly(o, r): // Below is zero unless the user has set scaleDown.belowPercent.
-		rule.Below, rule.Needs = 100-p.Tolerance, rule.Worth
+		rule.Below, rule.Needs = 100-p.Tolerance, recommended
 		if r == model.CPU && p.CPUWindow > 0 { // the CPU recommendation is already stabilized
 			rule.Window = min(rule.Window, p.CPUWindow)
 		}
 	case p.Below == 0:
 		rule.Below = costlyBelowPercent
 	case r == model.MemoryRequest, packed(o, p, r):
-		rule.Needs = rule.Worth
+		rule.Needs = recommended
 	}
-	rule.Needs = max(rule.Needs, rule.Worth)
+	rule.Needs = max(rule.Needs, recommended)
 	return rule
 }
 
@@ -63,14 +63,13 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 	return rec.SafeSize()
 }
 
-// requestOnly reports whether a resource is a request that can be resized in place without changing a limit. Replaced
-// means that every resize of the component replaces its pods.
+// isInPlaceRequest reports whether a resource is a request that can change without a new limit or replaced pods.
 func requestOnly(o *model.Observed, r model.Resource) bool {
 	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
 }
 
-// packed reports whether the resource is the CPU request of pods on packed nodes. Their NodeGroup relieves such nodes
-// when they are overloaded, so the request need not cover the pod's peaks.
+// isCPUOnPackedNode reports whether r is the CPU request of pods on densely packed nodes. A NodeGroup relieves such
+// nodes when they are overloaded, so the request need not cover the pod's peaks.
 func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }

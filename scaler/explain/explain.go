@@ -38,8 +38,7 @@ func TakesPrecedence(cs, other *v1alpha1.ClusterScaler) bool {
 	return target.Older(cs, other)
 }
 
-// ScalerDowntime returns the time since the cluster-scaler, or its default shard, renewed its Lease, or zero if it did
-// so recently.
+// ScalerDowntime returns the time since the default cluster-scaler shard renewed its Lease, or zero if that is recent.
 func ScalerDowntime(ctx context.Context, c client.Reader, namespace string) (time.Duration, error) {
 	return shardlease.ScalerDowntime(ctx, c, namespace, shardlease.Default)
 }

@@ -23,7 +23,7 @@ type Event struct {
 // Type is the CloudEvents type attribute.
 type Type string
 
-// Event types. Regretted is a rollback, ProbeOver a recovery, and FleetGoesOn the end of a fleet-wide stop.
+// Event types. Done means that a decision was applied, and Held that a guard blocked it.
 const (
 	Done              Type = "io.metapilot.decision.done"
 	Held              Type = "io.metapilot.decision.held"

@@ -17,7 +17,7 @@ var boostGuards = map[string]bool{
 	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, BoundsGuard: true, admissionGuard: true,
 }
 
-// boostLease is how far a needed boost is extended at a time, so that it expires by itself if the scaler stops.
+// boostExtension is how far a needed boost is extended at a time, so that it expires by itself if the scaler stops.
 const boostLease = 4 * time.Minute
 
 // NeedsBoosts reports whether a pod has or needs a boost. If so, the caller must load Pod.BoostRoom and the quotas.

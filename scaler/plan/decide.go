@@ -121,7 +121,7 @@ func (b *builder) superfluous(d *draft) bool {
 	return false
 }
 
-// finish fills in the fields that depend on all drafts.
+// summarizeDrafts fills in the fields that depend on all drafts.
 func (b *builder) finish() {
 	p := &b.plan
 	p.Smaller = b.scaleDownSummary() // Smaller is the status message about scale-downs.

@@ -14,7 +14,7 @@ const DownRecordInterval = 20 * time.Hour
 // transientGuards block only briefly, which is not worth a record.
 var transientGuards = map[string]bool{"cooldown": true, underWayGuard: true}
 
-// isNew reports whether a plan needs a ScalingRecord: it differs from the last recorded one, or that record is old.
+// needsRecord reports whether a plan needs a ScalingRecord: it differs from the last record, or that record is old.
 func isNew(o *model.Observed, plan *model.Plan) bool {
 	last, guard, to, interval := o.Last, "", plan.To, model.RecordInterval
 	switch plan.Decision {

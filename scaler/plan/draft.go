@@ -32,8 +32,8 @@ type draft struct {
 	boost           bool  // it begins or ends a CPU boost, and passes only the boostGuards
 }
 
-// immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. That holds
-// for urgent drafts and for precautions. A precaution still leaves quota for rollouts, and never sets Plan.Stalled.
+// isUrgentOrPrecaution reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes.
+// Unlike an urgent draft, a precaution (see isPrecaution) leaves quota for rollouts and never sets Plan.Stalled.
 func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
 // isPrecaution reports whether a source scales up before a shortage has been observed in the component itself.
@@ -41,7 +41,7 @@ func isPrecaution(source string) bool {
 	return source == "peer" || source == "startup" || source == "saturation"
 }
 
-// raisesRequest reports whether the draft is a routine increase of the memory request, or of CPU on a packed node.
+// isRoutineRequestIncrease reports a non-urgent increase of the memory request, or of CPU on a densely packed node.
 func (d *draft) raisesRequest() bool {
 	return d.decision == model.Up && !d.urgent && (d.resource == model.MemoryRequest || d.source == model.SourcePacking)
 }

@@ -18,13 +18,13 @@ func guardAdmission(d *draft) model.Verdict {
 	if d.decision == model.Revert && d.source != model.SourceRestore {
 		return passed
 	}
-	refused := d.avoidRefusals()
-	if refused.Held || len(d.obs.Admission.Constraints) == 0 {
-		return refused
+	refusalVerdict := d.avoidRefusals()
+	if refusalVerdict.Held || len(d.obs.Admission.Constraints) == 0 {
+		return refusalVerdict
 	}
 	v := d.fitConstraints(d.newAdmissionCheck())
 	if !v.Held {
-		v.Says = joinMessages(refused.Says, v.Says)
+		v.Says = joinMessages(refusalVerdict.Says, v.Says)
 	}
 	return v
 }
@@ -63,31 +63,31 @@ func (d *draft) surgeFits() bool {
 // fitConstraints moves the draft's value back towards the current amount until all constraints admit the size.
 func (d *draft) fitConstraints(check admissionCheck) model.Verdict {
 	wanted, size := d.value, d.applyTo(d.base)
-	rule := check.violated(size)
+	constraint := check.violated(size)
 	switch {
-	case rule == nil:
+	case constraint == nil:
 		return passed
 	case d.decision == model.Restart || d.decision == model.Revert:
-		return block(check.explain(rule, size) + remedy(rule))
+		return block(check.explain(constraint, size) + remedy(constraint))
 	}
 	original, from := *d, d.base.Amount(d.resource)
-	try := func(value int64) bool {
+	setAndCheck := func(value int64) bool {
 		d.value, d.maxRequest, d.minRequest = value, original.maxRequest, original.minRequest
 		d.fitRequest(check)
 		return check.violated(d.applyTo(d.base)) == nil
 	}
-	fits := try(wanted)
-	if !fits { // no request makes the limit fit, so report what is wrong with the best one
+	fits := setAndCheck(wanted)
+	if !fits { // Adjusting the memory request did not help, so report the constraint that is still violated.
 		size = d.applyTo(d.base)
-		rule = check.violated(size)
+		constraint = check.violated(size)
 	}
-	why := check.explain(rule, size)
-	value := closestAllowed(from, wanted, unitOf(d.resource), try)
-	try(value) // leaves the draft at that value
+	why := check.explain(constraint, size)
+	value := closestAllowed(from, wanted, unitOf(d.resource), setAndCheck)
+	setAndCheck(value) // leaves the draft at that value
 	negligible := !d.urgent && value != wanted && max(value-from, from-value)*100 < from*d.policy.Tolerance
 	if value == from || negligible {
 		d.value, d.maxRequest, d.minRequest = from, original.maxRequest, 0
-		return block(why + remedy(rule))
+		return block(why + remedy(constraint))
 	}
 	if value == wanted {
 		return model.Verdict{Says: fmt.Sprintf("request adjusted to %s: %s",

@@ -9,7 +9,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardCooldown blocks (Held) a draft, which is a tentative change, until the effect of the last change can be seen.
+// guardCooldown blocks a proposed change (a draft) that comes too soon after the previous change or OOM kill.
+// In the Verdict, Held means blocked, Says is the message for users, and Until is when the block ends.
 func guardCooldown(d *draft) model.Verdict {
 	if d.immediate() {
 		return passed
@@ -17,22 +18,23 @@ func guardCooldown(d *draft) model.Verdict {
 	if v := d.replicaCooldown(); v.Held {
 		return v
 	}
-	wait, why := d.policy.UpCooldown, "the last scale-up was less than %s ago (cooldown.up)"
+	cooldown, format := d.policy.UpCooldown, "the last scale-up was less than %s ago (cooldown.up)"
 	switch {
 	case d.repeatsRevertedScaleDown():
-		wait, why = retryRevertedAfter, "an earlier scale-down to this size or a larger one was reverted because the kubelet did "+
-			"not apply it; the retry waits %s"
+		cooldown, format = retryRevertedAfter, "an earlier scale-down to this size or a larger one was reverted because the "+
+			"kubelet did not apply it; the retry waits %s"
 	case d.decision == model.Down:
-		wait, why = d.policy.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
+		cooldown, format = d.policy.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
 	case d.decision == model.Follow: // lowers a request that tracks the daily load
-		wait, why = d.policy.FollowWindow, "the last request change, scale-up, OOM kill or rollback was less than %s ago "+
-			"(follow.window)"
+		cooldown, format = d.policy.FollowWindow, "the last request change, scale-up, OOM kill or rollback was less "+
+			"than %s ago (follow.window)"
 	case d.decision == model.Restart:
-		wait, why = d.policy.QuietBeforeDebts, "the last resize, OOM kill or restart was less than %s ago (restarts.quietFor)"
+		cooldown = d.policy.QuietBeforeDebts // how long the component must be stable before a restart
+		format = "the last resize, OOM kill or restart was less than %s ago (restarts.quietFor)"
 	}
 	since := d.cooldownStart()
-	if end := since.Add(wait); !since.IsZero() && d.obs.Now.Before(end) {
-		return model.Verdict{Held: true, Says: fmt.Sprintf(why, model.ShortDuration(wait)), Until: end}
+	if end := since.Add(cooldown); !since.IsZero() && d.obs.Now.Before(end) {
+		return model.Verdict{Held: true, Says: fmt.Sprintf(format, model.ShortDuration(cooldown)), Until: end}
 	}
 	return passed
 }
@@ -53,18 +55,18 @@ func (d *draft) cooldownStart() time.Time {
 	return lastScaleUp
 }
 
-// unrelatedToLastScaleUp reports whether the last scale-up cannot have relieved what the draft responds to. A larger
-// memory request changes no usage, and more CPU does not help a container that is close to its memory limit.
+// unrelatedToLastScaleUp reports whether there is no point in waiting for the last scale-up to take effect: it raised
+// only the memory request, or memory is short now and it raised neither the memory limit nor the replica count.
 func (d *draft) unrelatedToLastScaleUp() bool {
-	last := d.obs.LastChange()
-	if last.Decision != model.Up || d.obs.Grown.After(last.At) || d.resource == model.MemoryRequest {
+	last, lastScaleUp := d.obs.LastChange(), d.obs.Grown
+	if last.Decision != model.Up || lastScaleUp.After(last.At) || d.resource == model.MemoryRequest {
 		return false
 	}
-	sameLimit := last.From.Limits.Memory == last.To.Limits.Memory && last.From.Replicas == last.To.Replicas
-	return onlyRequestGrows(last.From, last.To) || d.resource == model.Memory && sameLimit
+	noMemoryAdded := last.From.Limits.Memory == last.To.Limits.Memory && last.From.Replicas == last.To.Replicas
+	return onlyRequestGrows(last.From, last.To) || d.resource == model.Memory && noMemoryAdded
 }
 
-// lastFollow returns when the follow policy last lowered this resource, if that was the last change, and else zero.
+// lastLoadTrackingDecrease returns the last change's time if it lowered this request to match the daily load, or zero.
 func (d *draft) lastFollow() time.Time {
 	last := d.obs.LastChange()
 	if last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
@@ -73,8 +75,8 @@ func (d *draft) lastFollow() time.Time {
 	return time.Time{}
 }
 
-// replicaCooldown delays another API server until the last added one has passed its outcome check. That takes time,
-// because clients keep their connections.
+// replicaCooldown blocks adding an API server until the previously added one has been evaluated, which happens after
+// the policy's outcome.early. If it did not help, API overload adds no further one until outcome.late has passed.
 func (d *draft) replicaCooldown() model.Verdict {
 	if d.resource != model.Replicas || d.decision != model.Up || d.belowMinReplicas() {
 		return passed
@@ -82,13 +84,15 @@ func (d *draft) replicaCooldown() model.Verdict {
 	if v := d.backoffAfterRemoval(); v.Held {
 		return v
 	}
-	added := &d.obs.Added // the last decision that added a replica; Checked and Good are the result of its outcome check
-	end := added.At.Add(d.policy.LateCheck)
+	added := &d.obs.Added // the last decision that added a replica
+	evaluated, helped := added.Checked, added.Good
+	forOverload := d.source == estimator.Seats // API Priority and Fairness is queuing or rejecting requests.
+	cooldownEnd := added.At.Add(d.policy.LateCheck)
 	switch checkDue := added.EffectiveAt().Add(d.policy.EarlyCheck); {
-	case added.At.IsZero() || !d.obs.Now.Before(end) || added.Checked && (added.Good || d.source != estimator.Seats):
+	case added.At.IsZero() || !d.obs.Now.Before(cooldownEnd) || evaluated && (helped || !forOverload):
 		return passed
-	case added.Checked:
-		return model.Verdict{Held: true, Until: end, Says: "the API server added at " +
+	case evaluated:
+		return model.Verdict{Held: true, Until: cooldownEnd, Says: "the API server added at " +
 			added.At.UTC().Format(time.DateTime) + " did not help, so no other is added until outcome.late has passed"}
 	case d.obs.Now.Before(checkDue):
 		return model.Verdict{Held: true, Until: checkDue, Says: "waiting to see whether the last added API server helps " +
@@ -100,7 +104,8 @@ func (d *draft) replicaCooldown() model.Verdict {
 // backoffAfterRemoval blocks adding an API server for queued or rejected requests, if the last one did not help and was
 // removed. The block lasts until outcome.late has passed and that overload has ended.
 func (d *draft) backoffAfterRemoval() model.Verdict {
-	removedAt, overloadedSince := d.obs.Useless, d.obs.Idle.Crowded // Each is zero if it has not happened.
+	removedAt := d.obs.Useless            // when an API server that did not help was last removed, or zero
+	overloadedSince := d.obs.Idle.Crowded // since when requests have been queued or rejected, or zero
 	end := removedAt.Add(d.policy.LateCheck)
 	expired := !d.obs.Now.Before(end)
 	overloadEnded := overloadedSince.IsZero() || overloadedSince.After(removedAt)
@@ -119,7 +124,7 @@ func (d *draft) belowMinReplicas() bool {
 	return d.resource == model.Replicas && d.obs.Size.Replicas < d.policy.Replicas.Min
 }
 
-// retryRevertedAfter is the wait before a reverted scale-down is retried. Memory that was in use tends to stay in use.
+// retryRevertedAfter is the wait before a reverted scale-down is retried. It is long because memory usage falls slowly.
 const retryRevertedAfter = 24 * time.Hour
 
 // repeatsRevertedScaleDown reports whether a scale-down to this amount or a larger one was reverted recently. If the
@@ -130,8 +135,9 @@ func (d *draft) repeatsRevertedScaleDown() bool {
 	if d.decision != model.Down || reverted.At.IsZero() || d.resource == model.CPU && restoredMemory {
 		return false
 	}
-	tried, afterMaxStep := reverted.From.Amount(d.resource), d.obs.Size.Amount(d.resource)*(100-d.policy.DownStep)/100
-	return tried < reverted.To.Amount(d.resource) && max(d.value, afterMaxStep) <= tried &&
+	failedAmount := reverted.From.Amount(d.resource)
+	afterMaxStep := d.obs.Size.Amount(d.resource) * (100 - d.policy.DownStep) / 100
+	return failedAmount < reverted.To.Amount(d.resource) && max(d.value, afterMaxStep) <= failedAmount &&
 		d.obs.Now.Before(reverted.At.Add(retryRevertedAfter))
 }
 
@@ -139,7 +145,7 @@ func latest(times ...time.Time) time.Time {
 	return slices.MaxFunc(times, time.Time.Compare)
 }
 
-// guardWatch delays a scale-down until the previous one can no longer be rolled back (scaleDown.watch).
+// guardRollbackWindow delays a scale-down until the previous one can no longer be rolled back (scaleDown.watch).
 func guardWatch(d *draft) model.Verdict {
 	if !d.isScaleDown() {
 		return passed

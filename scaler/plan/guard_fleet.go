@@ -13,11 +13,12 @@ const fleetBudgetGuard = "fleet-budget"
 // guardFleetBudget rate-limits non-urgent changes across the fleet and within each group: changes that replace pods,
 // routine request increases, and replicas that only replicas.min requires.
 func guardFleetBudget(d *draft) model.Verdict {
-	if !d.urgent && d.decision == model.Up && d.onlyForMinReplicas() && d.obs.Owed != "" {
-		return block(d.obs.Owed) // Owed is the message that the budget for added replicas is used up.
+	replicaWaitReason, requestWaitReason := d.obs.Owed, d.obs.RequestsWait // empty if the budget allows the change
+	if !d.urgent && d.decision == model.Up && d.onlyForMinReplicas() && replicaWaitReason != "" {
+		return block(replicaWaitReason)
 	}
-	if d.raisesRequest() && d.obs.RequestsWait != "" {
-		return block(d.obs.RequestsWait) // the same for the budget of request increases
+	if d.raisesRequest() && requestWaitReason != "" {
+		return block(requestWaitReason)
 	}
 	if d.urgent || !d.replacesPods() {
 		return passed
@@ -28,11 +29,11 @@ func guardFleetBudget(d *draft) model.Verdict {
 // checkDisruptionBudget blocks the draft if the fleet or its group has had too many pod replacements ("moves").
 func checkDisruptionBudget(d *draft) model.Verdict {
 	budget := fleet.Budget{Count: d.policy.FleetMoves, Within: d.policy.FleetWithin}
-	if until, spent := budget.Spent(d.obs.Moves, d.obs.Now); spent {
+	if until, exhausted := budget.Spent(d.obs.Moves, d.obs.Now); exhausted {
 		return budgetExhausted("the fleet", "spec.fleet.moves", budget, until)
 	}
 	budget = fleet.Budget{Count: d.policy.GroupMoves, Within: d.policy.GroupWithin}
-	if until, spent := budget.Spent(d.obs.GroupMoves, d.obs.Now); spent && budget.Within > 0 {
+	if until, exhausted := budget.Spent(d.obs.GroupMoves, d.obs.Now); exhausted && budget.Within > 0 {
 		return budgetExhausted("group "+d.obs.Group, "moves in spec.fleet.perGroup or spec.fleet.groups", budget, until)
 	}
 	return passed
@@ -48,7 +49,7 @@ func budgetExhausted(scope, field string, b fleet.Budget, until time.Time) model
 
 const fleetDownsGuard = "fleet-downs"
 
-// guardFleetDowns blocks a scale-down until it is the component's turn in the fleet's queue; see package fleet.
+// guardScaleDownQueue blocks a scale-down until the fleet-wide scale-down queue admits it; see package fleet.
 func guardFleetDowns(d *draft) model.Verdict {
 	queue := &d.obs.Turn // Open means admitted; otherwise Says is the reason for waiting.
 	switch {
@@ -60,7 +61,7 @@ func guardFleetDowns(d *draft) model.Verdict {
 	return model.Verdict{Held: true, Says: queue.Says, Until: queue.Until}
 }
 
-// noteQueued adds a scale-down that has passed all other guards to Plan.Lower, the size that the fleet's queue sees.
+// noteQueued merges a scale-down that has passed all other guards into Plan.Lower, the target size that is queued.
 func (b *builder) noteQueued(d *draft, verdict *model.Verdict) {
 	if verdict.Guard != fleetDownsGuard || d.decision != model.Down {
 		return

@@ -17,7 +17,7 @@ func guardNodeCapacity(d *draft) model.Verdict {
 	if d.resource == model.Replicas {
 		return v
 	}
-	placed := false
+	anyScheduled := false
 	for i := range d.obs.Pods {
 		pod := &d.obs.Pods[i]
 		node := nodeOf(d.obs.Nodes, pod.Node)
@@ -25,11 +25,11 @@ func guardNodeCapacity(d *draft) model.Verdict {
 			return v
 		}
 		if !pod.Terminating && node != nil {
-			placed = true
+			anyScheduled = true
 			d.fitToNode(pod, node, &v)
 		}
 	}
-	if largest := largestAllocatable(d.obs.Nodes, d.resource); !placed && len(d.obs.Nodes) > 0 && d.value > largest {
+	if largest := largestAllocatable(d.obs.Nodes, d.resource); !anyScheduled && len(d.obs.Nodes) > 0 && d.value > largest {
 		return block(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.FormatAmount(d.resource, d.value), d.resource))
 	}
 	return v

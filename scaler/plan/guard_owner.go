@@ -6,16 +6,15 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardOwner blocks changes that the scaler has no right to make: the target is being deleted, or another field manager
-// (Observed.Foreign), such as a GitOps tool, sets the component's size.
+// guardOwner blocks changes if the target is being deleted, or another field manager (such as GitOps) sets its size.
 func guardOwner(d *draft) model.Verdict {
-	switch {
-	case d.obs.Stuck != "": // The target cannot be changed, and Stuck has the reason.
-		return block(d.obs.Stuck)
-	case d.obs.Foreign != "" && !d.obs.Yields.IsZero(): // The size was overwritten; back off for a limited time.
+	switch immutableReason, otherManager, backoffUntil := d.obs.Stuck, d.obs.Foreign, d.obs.Yields; {
+	case immutableReason != "":
+		return block(immutableReason)
+	case otherManager != "" && !backoffUntil.IsZero(): // The size was overwritten; back off for a limited time.
 		return d.deferToOtherWriter()
-	case d.obs.Foreign != "": // The other manager owns spec.sizing, until a user removes the field.
-		return block(d.obs.Foreign + " manages this component's spec.sizing, which disables its autoscaling, " +
+	case otherManager != "": // The other manager owns spec.sizing, until a user removes the field.
+		return block(otherManager + " manages this component's spec.sizing, which disables its autoscaling, " +
 			"including OOM recovery; remove the field from the manifest and from the TenantCluster " +
 			"(kubectl patch --type=json, op remove), and use metapilot override to set a size manually")
 	}

@@ -27,21 +27,21 @@ func guardPause(d *draft) model.Verdict {
 		Says: "autoscaling is paused: " + d.policy.Paused + "; remove spec.pause to resume"}
 }
 
-// guardFreeze blocks changes during a change freeze. Urgent changes, in-place memory increases and CPU increases under
-// the follow policy (whose request would stay at its night-time low) are blocked only by a freeze that also covers
-// emergencies. An invalid freeze blocks only scale-downs and restarts.
+// guardFreeze blocks changes during a change freeze. Some pass unless the freeze also covers emergencies: urgent
+// changes, in-place memory increases, and increases of a CPU request that tracks the daily load, which would otherwise
+// stay at its night-time low. A freeze with an invalid schedule blocks only scale-downs and restarts.
 func guardFreeze(d *draft) model.Verdict {
-	freeze, wait := &d.obs.Freeze, d.obs.Freeze.Choices // Choices is the freeze of routine changes.
+	freeze, invalidReason := d.obs.Freeze.Choices, d.obs.Freeze.Doubt // Choices is the freeze of routine changes.
 	memory := d.resource == model.Memory || d.resource == model.MemoryRequest
 	inPlace := memory && !d.obs.Replaced || d.resource == model.CPU && estimator.CPUFollowsLoad(d.obs, d.policy)
 	if d.immediate() || d.decision == model.Up && inPlace {
-		wait = freeze.Rescues // the freeze that also covers emergencies
+		freeze = d.obs.Freeze.Rescues // the freeze that also covers emergencies
 	}
 	switch {
-	case wait.Says != "": // A freeze is in effect, and Says is its message.
-		return model.Verdict{Held: true, Says: wait.Says, Until: wait.Until}
-	case freeze.Doubt != "" && (d.isScaleDown() || d.decision == model.Restart): // Doubt is why a freeze is invalid.
-		return block(freeze.Doubt)
+	case freeze.Says != "": // A freeze is in effect, and Says is its message.
+		return model.Verdict{Held: true, Says: freeze.Says, Until: freeze.Until}
+	case invalidReason != "" && (d.isScaleDown() || d.decision == model.Restart):
+		return block(invalidReason)
 	}
 	return passed
 }

@@ -9,7 +9,7 @@ import (
 
 const underWayGuard = "under-way"
 
-// guardUnderWay waits until the previous resize or restart has reached all pods.
+// guardChangeInProgress waits until the previous resize or restart has reached all pods.
 func guardUnderWay(d *draft) (v model.Verdict) {
 	switch {
 	case d.immediate():

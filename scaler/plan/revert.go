@@ -168,8 +168,7 @@ func revertStuckScaleDown(o *model.Observed) *draft {
 	return nil
 }
 
-// resizeTimeout is how long the kubelet has for a scale-down, and how long after a scale-up an unschedulable pod is
-// attributed to it.
+// resizeTimeout is how long a scale-down may stay pending, and how long a scale-up is blamed for unschedulable pods.
 const resizeTimeout = 15 * time.Minute
 
 // withLowerRequests lowers the requests of size to those of before. It keeps the memory limit, which may be the

@@ -11,12 +11,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
-// componentOf returns a component's sizes, resizes and OOM kills. Records may be nil.
+// newComponent builds a component's snapshot entry from its status and its ScalingRecords, which may be nil. The entry
+// has the sizes, resizes and OOM kills of the snapshot's period, h.From to h.To.
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
-	part := target.PropertiesOf(cs, c.Name)
+	props := target.PropertiesOf(cs, c.Name)
 	component := Component{
-		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, // Told: GOMEMLIMIT is set.
-		Packed: c.Packed, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
+		Name: c.Name, Quorum: props.Quorum, Replaced: props.Replaced,
+		GoMemLimit: props.Told, // whether the container gets GOMEMLIMIT at startup
+		Packed:     c.Packed, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
 	}
 	kills := slices.Clone(c.Kills)
 	if records != nil {
@@ -24,40 +26,41 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 		component.Changes = slices.SortedStableFunc(slices.Values(records.changes), func(a, b Change) int { return a.At.Compare(b.At) })
 	}
 	if len(component.Changes) > 0 {
-		component.Began = component.Changes[0].From // The size before the first change, even one after the period.
+		component.Began = component.Changes[0].From // Began is the size at the start of the period.
 		component.Changes = slices.DeleteFunc(component.Changes, func(c Change) bool { return c.At.After(h.To) })
 	}
-	seen := map[string]bool{}
-	for _, k := range kills {
-		// Only kills at the limit count, because a replay takes that limit as a lower bound of the demand.
-		atLimit := k.Cause == "" || k.Cause == v1alpha1.KillCauseExitAtLimit
-		if atLimit && !seen[k.Container] && !k.Time.Time.Before(h.From) && !k.Time.After(h.To) {
-			component.Kills = append(component.Kills, Kill{At: k.Time.UTC(), Limit: k.Limit})
+	seenContainerIDs := map[string]bool{} // The status and the records may list the same kill.
+	for _, kill := range kills {
+		// Keep only kills at the container's own memory limit (no Cause means OOMKilled): they show that it needed more.
+		atLimit := kill.Cause == "" || kill.Cause == v1alpha1.KillCauseExitAtLimit
+		if atLimit && !seenContainerIDs[kill.Container] && !kill.Time.Time.Before(h.From) && !kill.Time.After(h.To) {
+			component.Kills = append(component.Kills, Kill{At: kill.Time.UTC(), Limit: kill.Limit})
 		}
-		seen[k.Container] = true
+		seenContainerIDs[kill.Container] = true
 	}
 	slices.SortFunc(component.Kills, func(a, b Kill) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Limit, b.Limit)) })
 	return component
 }
 
-// fillUsage fills in a component's usage and recommendations, or sets Unknown.
+// fillUsage sets a component's usage, from Prometheus or else from its WorkloadProfile's checkpoint, and the
+// recommendations (Advice) computed from it. If there is no usage data, it stores the reason in c.Unknown.
 func (g *Gatherer) fillUsage(h *Header, created time.Time, c *Component, p *profile, history *report.History) {
 	container := history.Container
 	switch {
-	case g.Usage != nil:
+	case g.Usage != nil: // Prometheus is configured. Usage is stored in millicores and MiB.
 		c.CPU, c.Memory = resample(h, history.Usage[model.CPU], 1), resample(h, history.Usage[model.Memory], 1<<20)
 	case p == nil:
 		c.Unknown = "it has no WorkloadProfile, and no Prometheus URL was given"
 		return
 	default:
-		state := []byte(nil)
-		state, container = p.checkpointOf(container)
-		if state == nil {
+		var checkpoint []byte
+		checkpoint, container = p.checkpointOf(container)
+		if checkpoint == nil {
 			c.Unknown = "its WorkloadProfile has no checkpoint for the container yet"
 			return
 		}
 		var err error
-		c.CPU, c.Memory, err = g.Recommender.Remembered(h, state) // decodes the usage in the checkpoint
+		c.CPU, c.Memory, err = g.Recommender.Remembered(h, checkpoint) // decodes the usage in the checkpoint
 		if err != nil {
 			c.Unknown = "the checkpoint of its WorkloadProfile is unreadable"
 			return
@@ -86,20 +89,20 @@ func (p *profile) checkpointOf(container string) ([]byte, string) {
 	return nil, container
 }
 
-// resample returns the highest value of each step, in the given unit. A point belongs to the step that ends at its
-// time, and a step without a point is -1.
+// resample returns the peak of each sampling interval (h.Step), divided by unit and rounded up, or -1 for an interval
+// without data. A point's timestamp marks the end of its interval.
 func resample(h *Header, points []report.Point, unit int64) []int32 {
-	all := slices.Repeat([]int32{-1}, h.Steps())
+	peaks := slices.Repeat([]int32{-1}, h.Steps())
 	for _, p := range points {
-		if i := int(p.At.Sub(h.From)/h.Step()) - 1; i >= 0 && i < len(all) {
-			all[i] = max(all[i], int32(min((p.Value+unit-1)/unit, 1<<31-1)))
+		if i := int(p.At.Sub(h.From)/h.Step()) - 1; i >= 0 && i < len(peaks) {
+			peaks[i] = max(peaks[i], int32(min((p.Value+unit-1)/unit, 1<<31-1)))
 		}
 	}
-	return all
+	return peaks
 }
 
-// dropBefore removes the usage and OOM kills that precede a tenant's creation. Those belong to an earlier tenant of the
-// same name. It sets Unknown if no usage remains.
+// trimToTenantLifetime removes the usage and OOM kills from before a tenant's creation, which belong to an earlier
+// tenant of the same name. If no usage remains, it stores the reason in c.Unknown.
 func (c *Component) dropBefore(h *Header, created time.Time) {
 	for i := 0; i < min(len(c.CPU), len(c.Memory)) && h.From.Add(time.Duration(i)*h.Step()).Before(created); i++ {
 		c.CPU[i], c.Memory[i] = -1, -1

@@ -33,7 +33,7 @@ var dimensions = [...]dimension{
 	{"count/pods", model.MaxPods, ""},
 }
 
-// quota returns the constraints of one quota on components[i]. Usage is summed from the pods and not taken from
+// quotaConstraints returns one quota's constraints on components[i]. Usage is summed from the pods and not taken from
 // status.used, because the two arrive through different watches and would disagree after every pod change.
 func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i int) (all []model.Constraint) {
 	c := &components[i]
@@ -110,31 +110,31 @@ func (d dimension) usage(pod *corev1.Pod) int64 {
 // growth returns the quota that a component's decided size needs beyond its current one, over all replicas.
 func (d dimension) growth(c *Component) int64 {
 	have := podresize.Container(&corev1.Pod{Spec: *c.spec()}, c.Container).Resources
-	var each int64
+	var perPod int64
 	if r := d.resource; d.kind == model.MaxLimit {
-		each = c.Size.Limits.Of(r) - convert.AmountsFromResourceList(have.Limits).Of(r)
+		perPod = c.Size.Limits.Of(r) - convert.AmountsFromResourceList(have.Limits).Of(r)
 	} else if d.kind == model.MaxRequest {
-		each = c.Size.Requests.Of(r) - convert.AmountsFromResourceList(have.Requests).Of(r)
+		perPod = c.Size.Requests.Of(r) - convert.AmountsFromResourceList(have.Requests).Of(r)
 	}
-	return max(each, 0) * cmp.Or(c.Size.Replicas, int64(c.Replicas))
+	return max(perPod, 0) * cmp.Or(c.Size.Replicas, int64(c.Replicas))
 }
 
-// reserve adds to rule the quota that another component will need beyond its current pods: its decided size in all
-// replicas and, for a tenant's component, its surge pod.
+// addPendingUsage adds to rule the quota that another component will need beyond its current pods: its decided size in
+// all replicas and, for a tenant's component, its surge pod.
 func (n *Namespace) reserve(rule *model.Constraint, d dimension, other *Component) {
 	others, _ := otherContainers(other.spec(), other.Container)
-	each, defaults := int64(1), n.defaults()
+	perPod, defaults := int64(1), n.defaults()
 	if r := d.resource; d.kind == model.MaxLimit {
-		each = cmp.Or(other.Size.Limits.Of(r), defaults.Limits.Of(r)) + others.Limits.Of(r)
+		perPod = cmp.Or(other.Size.Limits.Of(r), defaults.Limits.Of(r)) + others.Limits.Of(r)
 	} else if d.kind == model.MaxRequest {
-		each = cmp.Or(other.Size.Requests.Of(r), defaults.Requests.Of(r)) + others.Requests.Of(r)
+		perPod = cmp.Or(other.Size.Requests.Of(r), defaults.Requests.Of(r)) + others.Requests.Of(r)
 	}
-	pending := each * cmp.Or(other.Size.Replicas, int64(other.Replicas))
+	pending := perPod * cmp.Or(other.Size.Replicas, int64(other.Replicas))
 	for _, pod := range other.Pods {
 		pending -= d.usage(pod)
 	}
 	rule.Used += max(pending, 0)
 	if other.Surge && other.Template == nil {
-		rule.Reserve = max(rule.Reserve, each)
+		rule.Reserve = max(rule.Reserve, perPod)
 	}
 }

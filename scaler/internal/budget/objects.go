@@ -52,7 +52,7 @@ func (t *Tracker) setScaler(cs *v1alpha1.ClusterScaler) {
 	info := scalerInfo{tenant: target.TenantOf(cs), labels: cs.Labels}
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		if c.Turn == nil {
+		if c.Turn == nil { // Turn is the component's entry in the scale-down queue.
 			continue
 		}
 		info.queued = append(info.queued, c.Name)

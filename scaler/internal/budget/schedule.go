@@ -32,13 +32,13 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 		t.mu.Unlock()
 		return nil, nil
 	}
-	past, reserved, candidateCount := t.past(now), slices.Clone(t.reserved), len(t.candidates)
+	history, reserved, candidateCount := t.past(now), slices.Clone(t.reserved), len(t.candidates)
 	policy, reservations := t.policy, t.reservationCount
 	t.dirty = false
 	t.mu.Unlock()
 
-	schedule := fleet.Plan(now, &policy, &past, t.copyCandidates(now, reserved, candidateCount))
-	turns, open := turnsOf(&schedule)
+	schedule := fleet.Plan(now, &policy, &history, t.copyCandidates(now, reserved, candidateCount))
+	states, open := turnsOf(&schedule)
 
 	t.mu.Lock()
 	if t.reservationCount != reservations || t.policy.GroupBy != policy.GroupBy {
@@ -47,7 +47,7 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 		return nil, nil
 	}
 	admitted, suspensions = t.admit(now, open), t.newSuspensions(schedule.Stops, now)
-	t.schedule, t.turns, t.scheduled = schedule, turns, true
+	t.schedule, t.turns, t.scheduled = schedule, states, true
 	t.mu.Unlock()
 
 	if t.silent {
@@ -87,29 +87,29 @@ func (t *Tracker) expire(now time.Time) {
 	}
 }
 
-// past returns the events that the scale-down budgets count. The caller holds the lock.
-func (t *Tracker) past(now time.Time) (past fleet.History) {
+// scaleDownHistory returns recent scale-downs (Downs), rollbacks (Regrets) and dry runs. The caller holds the lock.
+func (t *Tracker) past(now time.Time) (history fleet.History) {
 	eventAt := func(at time.Time, key fleet.Key) fleet.Event { return fleet.Event{At: at, Group: t.groupOf(key)} }
 	for _, e := range t.scaleDowns {
-		past.Downs = append(past.Downs, eventAt(e.at, e.key))
+		history.Downs = append(history.Downs, eventAt(e.at, e.key))
 		if !e.rolledBackAt.IsZero() {
-			past.Regrets = append(past.Regrets, eventAt(e.rolledBackAt, e.key))
+			history.Regrets = append(history.Regrets, eventAt(e.rolledBackAt, e.key))
 		}
 	}
 	for key, run := range t.dryRuns {
 		if now.Sub(run.first) <= maxWindow { // after months in DryRun mode, every component has one
-			past.Dry = append(past.Dry, eventAt(run.first, key))
+			history.Dry = append(history.Dry, eventAt(run.first, key))
 		}
 	}
 	for _, e := range slices.Concat(t.failed, t.reserved) {
 		switch {
 		case e.scaleDown && e.dryRun:
-			past.Dry = append(past.Dry, eventAt(e.at, e.key))
+			history.Dry = append(history.Dry, eventAt(e.at, e.key))
 		case e.scaleDown:
-			past.Downs = append(past.Downs, eventAt(e.at, e.key))
+			history.Downs = append(history.Downs, eventAt(e.at, e.key))
 		}
 	}
-	return past
+	return history
 }
 
 // copyCandidates returns the candidates that hold no reservation. It releases the lock between batches; a candidate that
@@ -129,7 +129,7 @@ func (t *Tracker) copyCandidates(now time.Time, reservations []entry, sizeHint i
 			continue
 		}
 		c.Group, c.Missed = t.groupOf(key), t.missedAt[key]
-		c.Told = c.DryRun && (isReserved || t.dryRunReported(key, c.size, now))
+		c.Told = c.DryRun && (isReserved || t.dryRunReported(key, c.size, now)) // The dry run is already recorded.
 		candidates = append(candidates, c.Candidate)
 		if len(candidates)%copyBatch == 0 {
 			t.mu.Unlock()
@@ -140,29 +140,29 @@ func (t *Tracker) copyCandidates(now time.Time, reservations []entry, sizeHint i
 	return candidates
 }
 
-// turnsOf returns every candidate's queue state, and the queue positions that may scale down now.
-func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.QueueState, open []*fleet.QueuePosition) {
-	turns = make(map[fleet.Key]model.QueueState, len(s.Places))
+// queueStatesOf returns every candidate's queue state, and the queue positions that may scale down now.
+func turnsOf(s *fleet.Schedule) (states map[fleet.Key]model.QueueState, open []*fleet.QueuePosition) {
+	states = make(map[fleet.Key]model.QueueState, len(s.Places))
 	for i := range s.Places {
-		place := &s.Places[i]
-		place.Turn.DryRun = place.DryRun
-		turns[place.Key] = place.Turn
-		if place.Turn.Open {
-			open = append(open, place)
+		position := &s.Places[i]
+		position.Turn.DryRun = position.DryRun
+		states[position.Key] = position.Turn
+		if position.Turn.Open {
+			open = append(open, position)
 		}
 	}
-	return turns, open
+	return states, open
 }
 
 // admit starts admissionTimeout for each open position, and returns the newly open ones. The caller holds the lock.
 func (t *Tracker) admit(now time.Time, open []*fleet.QueuePosition) (admitted []fleet.Key) {
 	admittedAt := map[fleet.Key]time.Time{}
-	for _, place := range open {
-		if !place.Told { // Told marks a dry run that has already been recorded.
-			admittedAt[place.Key] = cmp.Or(t.admittedAt[place.Key], now)
+	for _, position := range open {
+		if !position.Told { // Told marks a dry run that has already been recorded.
+			admittedAt[position.Key] = cmp.Or(t.admittedAt[position.Key], now)
 		}
-		if old := t.turns[place.Key]; !old.Open || old.DryRun != place.DryRun {
-			admitted = append(admitted, place.Key)
+		if old := t.turns[position.Key]; !old.Open || old.DryRun != position.DryRun {
+			admitted = append(admitted, position.Key)
 		}
 	}
 	t.admittedAt = admittedAt

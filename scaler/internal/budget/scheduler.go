@@ -128,7 +128,7 @@ func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensio
 	}
 }
 
-// dropPlaces frees the schedule's list of queue positions. The controller reads only Tracker.turns.
+// freeQueuePositions frees the schedule's list of queue positions. The controller reads only Tracker.queueStates.
 func (t *Tracker) dropPlaces() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

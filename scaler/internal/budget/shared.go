@@ -41,27 +41,26 @@ func (r reservation) entry() entry {
 func (t *Tracker) sharedState(r Request, ledger []reservation) State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	own := t.reserved
-	t.reserved = slices.Concat(own, t.uncounted(ledger))
-	defer func() { t.reserved = own }()
+	localReservations := t.reserved
+	t.reserved = slices.Concat(localReservations, t.uncounted(ledger))
+	defer func() { t.reserved = localReservations }()
 
 	s := t.fullState(r)
-	if s.turn.Open {
-		past := t.past(r.now)
-		s.turn = fleet.Plan(r.now, &t.policy, &past, []fleet.Candidate{{Key: r.key, Group: s.group}}).Places[0].Turn
+	if s.turn.Open { // This shard has admitted the scale-down. Recompute that with all reservations.
+		history := t.past(r.now)
+		s.turn = fleet.Plan(r.now, &t.policy, &history, []fleet.Candidate{{Key: r.key, Group: s.group}}).Places[0].Turn
 	}
 	return s
 }
 
-// uncounted returns the reservations for which the Tracker has neither a record nor a reservation of its own. The
-// caller holds the lock.
+// uncounted returns the ledger's reservations that the Tracker does not know yet. The caller holds the lock.
 func (t *Tracker) uncounted(ledger []reservation) (entries []entry) {
 	latest := map[fleet.Key]time.Time{}
 	for _, confirmed := range []map[types.NamespacedName]entry{t.scaleDowns, t.disruptions, t.addedReplicas, t.raisedRequests} {
 		t.each(confirmed, func(e entry) { latest[e.key] = timeutil.Later(latest[e.key], e.at) })
 	}
-	for _, one := range ledger {
-		if e := one.entry(); e.at.After(latest[e.key]) {
+	for _, shared := range ledger {
+		if e := shared.entry(); e.at.After(latest[e.key]) {
 			entries = append(entries, e)
 		}
 	}

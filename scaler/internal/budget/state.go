@@ -88,7 +88,7 @@ func (t *Tracker) fullState(r Request) State {
 	return s
 }
 
-// each visits the confirmed entries and all reservations.
+// forEachEntry visits the confirmed entries and all reservations.
 func (t *Tracker) each(confirmed map[types.NamespacedName]entry, visit func(entry)) {
 	for _, e := range confirmed {
 		visit(e)

@@ -124,8 +124,7 @@ func (t *Tracker) groupOf(key fleet.Key) string {
 	return t.tenants[types.NamespacedName{Namespace: key.Namespace, Name: scaler.tenant}].labels[t.policy.GroupBy]
 }
 
-// dryRunReported reports whether the dry run of a scale-down from the given size has already passed through the queue.
-// The caller holds the lock.
+// dryRunReported reports whether a dry-run scale-down from this size was recently recorded. The caller holds the lock.
 func (t *Tracker) dryRunReported(key fleet.Key, from model.Size, now time.Time) bool {
 	run, found := t.dryRuns[key]
 	return found && run.from == from && now.Sub(run.last) < maxWindow

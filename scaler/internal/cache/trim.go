@@ -56,8 +56,7 @@ func filter[T any](items []T, keep func(T) bool) (kept []T) {
 	return kept
 }
 
-// trimNode keeps a node's capacity, conditions, packing annotations and kubelet address. Most of the savings come from
-// dropping the image list.
+// trimNode keeps a node's capacity, conditions, packing annotations and kubelet address, but not its large image list.
 func trimNode(node *corev1.Node) *corev1.Node {
 	meta := metav1.ObjectMeta{Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion}
 	for _, key := range [...]string{v1alpha1.PackedAnnotation, v1alpha1.PackedUntilAnnotation} {

@@ -52,7 +52,7 @@ func CausesToAPI(causes []model.Cause) (out []v1alpha1.Cause) {
 		c := &causes[i]
 		out = append(out, v1alpha1.Cause{
 			Type: c.Type, ConfidencePercent: int32(c.Confidence), Says: c.Says, Helps: c.Helps, Evidence: c.Evidence,
-			Mends: c.CPU == model.Helps || c.Memory == model.Helps,
+			Mends: c.CPU == model.Helps || c.Memory == model.Helps, // whether scaling resolves the cause
 		})
 	}
 	return out
@@ -137,7 +137,7 @@ func ScaleFromAPI(s *v1alpha1.ClusterScale) model.Scale {
 // ProbeToAPI converts the result of a tenant's API probe.
 func ProbeToAPI(p *model.Probe) *v1alpha1.ProbeStatus {
 	switch {
-	case !p.Asked:
+	case !p.Asked: // Probes are disabled.
 		return &v1alpha1.ProbeStatus{State: v1alpha1.ProbeOff, Says: "API probes are disabled (--probe-period 0)"}
 	case p.Unknown != "":
 		return &v1alpha1.ProbeStatus{State: v1alpha1.ProbeUnknown, Says: p.Unknown}

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Alarms turns the alarms of sources into work. A changed probe result enqueues a reconcile. High usage only requests
+// Alarms reacts to what the metrics sources flag. A changed probe result enqueues a reconcile. High usage only requests
 // an in-memory check, because it is often harmless and long-lasting, such as CPU above the request on an idle node.
 type Alarms struct {
 	mapper  *Mapper
@@ -52,7 +52,7 @@ func (a *Alarms) ScalerCount() int { return int(a.scalerCount.Load()) }
 func (a *Alarms) run(ctx context.Context, queue requestQueue) {
 	for _, s := range a.sources {
 		if alarm, ok := s.(source.Alarm); ok {
-			pods, tenants := alarm.Pressing()
+			pods, tenants := alarm.Pressing() // pods with high usage, and tenants whose probe result changed
 			a.checker.checkNow(a.forPods(ctx, pods))
 			for _, name := range tenants {
 				add(queue, alarmPriority, 0, requestsFor(a.mapper.index.ForTenant(name)))

@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// CheckPeriod is the longest interval between two checks of a ClusterScaler, as far as maxCheckRate allows.
+	// CheckPeriod is how often each ClusterScaler is checked for pending work. In a large fleet it can take longer.
 	CheckPeriod = 2 * time.Minute
-	// maxCheckRate limits the checks per second. Active targets and requested checks are exempt.
+	// maxCheckRate limits the low-priority periodic checks per second. Other checks are not rate-limited.
 	maxCheckRate = 50
 )
 
-// CheckFunc reports whether a ClusterScaler is at rest, meaning that a reconcile would change nothing, and if so,
-// whether it is active, meaning that its target may need a reaction soon.
-type CheckFunc func(ctx context.Context, key client.ObjectKey) (atRest, active bool)
+// CheckFunc is a read-only dry run of a reconcile. upToDate means that a reconcile would change nothing. checkOften
+// means that the ClusterScaler may have to scale soon, for example after a recent OOM kill.
+type CheckFunc func(ctx context.Context, key client.ObjectKey) (upToDate, checkOften bool)
 
 // Checker evaluates ClusterScalers in memory, outside the controller's workers, and enqueues those that need a
 // reconcile. It checks periodically, to notice changes that cause no event, such as the end of a stabilization window.
@@ -37,16 +37,17 @@ type Checker struct {
 	due    priorityqueue.PriorityQueue[reconcile.Request]
 }
 
-// NewChecker returns a Checker, which shares the CPU limit of low-priority reconciles.
+// NewChecker returns a Checker. Its checks share a concurrency limit with low-priority reconciles.
 func NewChecker(check CheckFunc, period time.Duration, cpu *CPULimiter) *Checker {
 	return &Checker{check: check, period: period, cpu: cpu, due: priorityqueue.New[reconcile.Request]("clusterscaler-check")}
 }
 
-// Schedule sets the time of the next check, which is sooner for an active target. Every reconcile must call it, because
-// checks stop once they have enqueued a ClusterScaler.
-func (c *Checker) Schedule(request reconcile.Request, active bool) {
-	if active {
-		add(c.due, alarmPriority, c.period/(CheckPeriod/activePeriod), []reconcile.Request{request})
+// Schedule queues the next check of a ClusterScaler. Every reconcile must call it, because a check that triggers a
+// reconcile does not schedule another check.
+func (c *Checker) Schedule(request reconcile.Request, checkOften bool) {
+	if checkOften {
+		delay := c.period / (CheckPeriod / activePeriod) // frequentCheckPeriod, unless a test has changed c.period
+		add(c.due, alarmPriority, delay, []reconcile.Request{request})
 		return
 	}
 	add(c.due, handler.LowPriority, wait.Jitter(c.period*4/5, 0.25), []reconcile.Request{request})
@@ -70,38 +71,38 @@ func (h checkOnUpdate) Update(ctx context.Context, e event.UpdateEvent, _ reques
 	h.checker.checkNow(slices.Concat(h.mapTo(ctx, e.ObjectOld), h.mapTo(ctx, e.ObjectNew)))
 }
 
-// Source returns the source to register with the controller.
+// Source returns a controller source that starts the check workers, one for each low-priority slot of the CPULimiter.
 func (c *Checker) Source() ctrlsource.Source {
-	return ctrlsource.Func(func(ctx context.Context, reconciles requestQueue) error {
+	return ctrlsource.Func(func(ctx context.Context, reconcileQueue requestQueue) error {
 		context.AfterFunc(ctx, c.due.ShutDown)
 		limiter := rate.NewLimiter(maxCheckRate, 1)
 		for range cap(c.cpu.low) {
-			go c.run(ctx, limiter, reconciles)
+			go c.run(ctx, limiter, reconcileQueue)
 		}
 		return nil
 	})
 }
 
-func (c *Checker) run(ctx context.Context, limiter *rate.Limiter, reconciles requestQueue) {
+func (c *Checker) run(ctx context.Context, limiter *rate.Limiter, reconcileQueue requestQueue) {
 	for {
 		request, priority, shutdown := c.due.GetWithPriority()
 		if shutdown || priority == handler.LowPriority && limiter.Wait(ctx) != nil {
 			return
 		}
-		if atRest, active := c.checkOne(ctx, request); atRest {
-			c.Schedule(request, active)
+		if upToDate, checkOften := c.checkOne(ctx, request); upToDate {
+			c.Schedule(request, checkOften)
 		} else {
-			add(reconciles, priority, 0, []reconcile.Request{request})
+			add(reconcileQueue, priority, 0, []reconcile.Request{request})
 		}
 		c.due.Done(request)
 	}
 }
 
-func (c *Checker) checkOne(ctx context.Context, request reconcile.Request) (atRest, active bool) {
-	c.cpu.low <- struct{}{}
+func (c *Checker) checkOne(ctx context.Context, request reconcile.Request) (upToDate, checkOften bool) {
+	c.cpu.low <- struct{}{} // Acquire the semaphore.
 	defer func() {
 		<-c.cpu.low
-		if cause := recover(); cause != nil { // as in a reconcile, one object must not stop the process
+		if cause := recover(); cause != nil { // A panic for one ClusterScaler must not crash the process.
 			ctrl.LoggerFrom(ctx).Error(nil, "Check panicked", "clusterScaler", request, "panic", cause)
 		}
 	}()

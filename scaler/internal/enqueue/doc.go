@@ -1,6 +1,5 @@
 // Package enqueue decides when a ClusterScaler is reconciled, and with which priority.
 //
-// From highest to lowest: watch events such as an OOM kill; alarms from sources, new recommendations and active
-// targets; policy changes and what a periodic check has found. In a fleet of thousands, an OOM kill must never wait
-// behind the last group.
+// Watch events such as an OOM kill come first. Next are high usage, probe changes, new recommendations and frequently
+// checked targets. Policy changes and periodic checks come last, so that they never delay the response to an OOM kill.
 package enqueue

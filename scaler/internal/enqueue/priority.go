@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// alarmPriority ranks below watch events and above routine work.
+	// mediumPriority ranks below watch events and above routine work.
 	alarmPriority = handler.LowPriority + 1
 
 	// A change that affects all tenants is enqueued in batches, so that it does not saturate the API server. At 400 per
@@ -23,9 +23,9 @@ const (
 	batchSize     = 20
 	batchInterval = 50 * time.Millisecond
 
-	// activePeriod is the check interval of a component that may need a reaction soon. It matches the usage polling.
+	// frequentCheckPeriod is the check interval of a target that may need scaling soon. Usage is polled as often.
 	activePeriod = 15 * time.Second
-	// RecentWindow is for how long a creation, a size change or an OOM kill makes a component active.
+	// RecentWindow is for how long a target is checked frequently after its creation, a resize or an OOM kill.
 	RecentWindow = 30 * time.Minute
 )
 

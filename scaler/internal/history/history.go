@@ -86,8 +86,8 @@ func (s *Store) SetStatus(ctx context.Context, r *v1alpha1.ScalingRecord, status
 	return nil
 }
 
-// Follow updates the statuses of a component's records to match its observed state, and calls onChange before each
-// update. It returns the time until they need another check; zero means never.
+// SyncStatuses updates a component's records to match its observed state, and calls onChange before each update.
+// It returns the time until they need another check; zero means never.
 func (s *Store) Follow(
 	ctx context.Context, records []*v1alpha1.ScalingRecord, state *model.Observed, p *model.Policy,
 	onChange func(*v1alpha1.ScalingRecord, *v1alpha1.ScalingRecordStatus),
@@ -104,7 +104,7 @@ func (s *Store) Follow(
 	return recheck, err
 }
 
-// UpToDate reports whether Follow would change nothing.
+// UpToDate reports whether SyncStatuses would change nothing.
 func UpToDate(records []*v1alpha1.ScalingRecord, state *model.Observed, p *model.Policy) bool {
 	return !slices.ContainsFunc(records, func(r *v1alpha1.ScalingRecord) bool {
 		status, _ := record.NextStatus(r, state, p)

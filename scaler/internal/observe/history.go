@@ -16,8 +16,7 @@ import (
 // at once would start a fight; deferring forever would stop autoscaling because of a single upgrade.
 const yieldPeriod = time.Hour
 
-// recordsOf returns the records of a component, without those of an earlier one with the same name, and without
-// the API gateway's rules.
+// recordsOf returns a component's sizing records. It skips those of a deleted component with the same name.
 func recordsOf(records []*v1alpha1.ScalingRecord, c *target.Component) (matching []*v1alpha1.ScalingRecord) {
 	for _, r := range records {
 		if r.Spec.Component == c.Name && r.Spec.TargetUID == c.UID && r.Spec.Rule == nil {
@@ -58,11 +57,11 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		return
 	}
 	if increased(convert.SizeFromAPI(obs.Previous.Size), o.Size) { // a manual scale-up also starts the cooldown
-		o.Grown = o.Now
+		o.Grown = o.Now // the time of the last scale-up
 	}
-	if obs.Component.Workload != nil && o.LastChange().Stored {
+	if obs.Component.Workload != nil && o.LastChange().Stored { // The size that the scaler wrote was overwritten.
 		o.Drift = drift.Of(obs.Component.TemplateSize, o.LastChange().To, records, o.Now)
-		if o.PodsOnly { // An operator that removes resources has not handed them over.
+		if o.PodsOnly { // Another operator owns the pod template, so nothing in it is restored.
 			o.Drift = model.Drift{}
 		}
 		obs.yieldToOtherManager()

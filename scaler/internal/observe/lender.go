@@ -25,11 +25,11 @@ import (
 const (
 	// requestIndex indexes pods and TenantClusters by the values of protectedRequests.
 	requestIndex = "cpu-request"
-	// loanTimeout is how long a granted boost is counted even if the cached pod does not show it yet.
+	// grantTimeout is how long a granted boost is counted even if the cached pod does not show it yet.
 	loanTimeout = 30 * time.Second
 )
 
-// Lender divides the nodes' unrequested CPU among CPU boosts. It is safe for concurrent use.
+// BoostAllocator divides the nodes' unrequested CPU among CPU boosts. It is safe for concurrent use.
 type Lender struct {
 	cache    client.Reader
 	indexers []toolscache.Indexer
@@ -40,14 +40,14 @@ type Lender struct {
 
 type containerID struct{ pod, container string }
 
-// loan is the additional CPU, in millicores, of a recently granted boost.
+// boostGrant is the additional CPU, in millicores, of a recently granted boost.
 type loan struct {
 	node string
 	cpu  int64
 	at   time.Time
 }
 
-// NewLender returns a Lender. The cache must not have started.
+// NewBoostAllocator returns a BoostAllocator. The cache must not have started.
 func NewLender(ctx context.Context, c ctrlcache.Cache) (*Lender, error) {
 	l := &Lender{cache: c, loans: map[containerID]loan{}}
 	for _, kind := range []client.Object{&corev1.Pod{}, &v1alpha1.TenantCluster{}} {
@@ -80,7 +80,7 @@ func protectedRequests(object any) (values []string, _ error) {
 	return values, nil
 }
 
-// Lend sets BoostRoom on a component's pods, calls decide, and reserves the boosts that it returns, all atomically.
+// Allocate atomically sets each pod's spare CPU (BoostRoom), calls decide, and reserves the boosts that it returns.
 func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, decide func() []model.Boost) ([]model.Boost, error) {
 	var protected []int64
 	for _, indexer := range l.indexers {
@@ -93,11 +93,11 @@ func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, 
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.loans, func(_ containerID, old loan) bool { return o.Now.Sub(old.at) > loanTimeout })
 	for i := range o.Pods {
-		room, err := l.boostHeadroom(ctx, o, container, o.Pods[i].Node, protected)
+		headroom, err := l.boostHeadroom(ctx, o, container, o.Pods[i].Node, protected)
 		if err != nil {
 			return nil, err
 		}
-		o.Pods[i].BoostRoom = room
+		o.Pods[i].BoostRoom = headroom
 	}
 	boosts := decide()
 	for _, b := range boosts {
@@ -115,27 +115,27 @@ func (l *Lender) boostHeadroom(ctx context.Context, o *model.Observed, container
 		return 0, client.IgnoreNotFound(err)
 	}
 	pods, requested, err := podsOn(ctx, l.cache, nodeName)
-	lent := map[containerID]int64{}
+	granted := map[containerID]int64{}
 	for i := range pods {
 		for boosted, cpu := range podresize.Boosts(&pods[i]) {
-			lent[containerID{string(pods[i].UID), boosted}] = cpu
+			granted[containerID{string(pods[i].UID), boosted}] = cpu
 		}
 	}
 	for id, recent := range l.loans {
 		if recent.node == nodeName {
-			lent[id] = max(lent[id], recent.cpu)
+			granted[id] = max(granted[id], recent.cpu)
 		}
 	}
 	var ownPods int64
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; pod.Node == nodeName && !pod.Terminating {
-			delete(lent, containerID{pod.UID, container})
+			delete(granted, containerID{pod.UID, container})
 			ownPods++
 		}
 	}
-	room := boost.Lendable(node.Status.Allocatable.Cpu().MilliValue()-requested.CPU, protected)
-	for _, cpu := range lent {
-		room -= cpu
+	headroom := boost.Lendable(node.Status.Allocatable.Cpu().MilliValue()-requested.CPU, protected)
+	for _, cpu := range granted {
+		headroom -= cpu
 	}
-	return max(room, 0) / max(ownPods, 1), err
+	return max(headroom, 0) / max(ownPods, 1), err
 }

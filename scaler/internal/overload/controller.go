@@ -42,7 +42,7 @@ import (
 const FieldManager = "cluster-scaler-list-storms"
 
 const (
-	// The gateways' list budget contains a storm from its first request, so polling at rest can be slow.
+	// The gateways' list budget contains a storm from its first request, so polling can be slow between storms.
 	idlePeriod   = 25 * time.Second
 	activePeriod = 3 * time.Second
 	// The shortest intervals over which the load is measured before and after a rule.
@@ -178,14 +178,14 @@ func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (bu
 		return false, err
 	}
 	for _, rec := range o.records {
-		open, followErr := r.updateRecord(ctx, o, t, rec)
-		busy, err = busy || open, errors.Join(err, followErr)
+		inProgress, updateErr := r.updateRecord(ctx, o, t, rec)
+		busy, err = busy || inProgress, errors.Join(err, updateErr)
 	}
 	return busy || suspicious, err
 }
 
-// measure returns the load between the snapshot stored under key and a new one, which replaces it. It returns nil on
-// the first call, and until the stored snapshot is at least span old.
+// measureLoad returns the load between the snapshot stored under key and a new one, which replaces it. It returns nil
+// on the first call, and until the stored snapshot is at least span old.
 func (r *Reconciler) measure(
 	ctx context.Context, o *observed, t *target.Target, key any, span time.Duration,
 ) (*interval, error) {

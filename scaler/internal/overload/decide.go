@@ -87,7 +87,7 @@ func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
 	return nil
 }
 
-// settling reports whether an earlier rule is too new to judge, for recoveryTime, or settleTime for the same client.
+// earlierRuleTooNew reports whether a rule is younger than recoveryTime, or than settleTime if it has the same client.
 func (o *observed) settling(rule *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
 		tooNew := o.now.Sub(r.Spec.DecidedAt.Time) < recoveryTime || !o.settled(r) && sameClient(r.Spec.Rule, rule)
@@ -179,7 +179,7 @@ func (o *observed) inForce(name string) bool {
 	return len(o.reports) > 0
 }
 
-// advance moves a record's status on, up to the phase Effective. The desired rules must have been stored.
+// advancePhase moves a record's status on, up to the phase Effective. The desired rules must have been stored.
 func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
 	now, rule := metav1.NewMicroTime(o.now), r.Spec.Rule
 	switch {

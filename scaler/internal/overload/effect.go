@@ -156,10 +156,10 @@ func (c change) String() string {
 	return fmt.Sprintf("%s %.2f -> %.2f %s", c.name, c.of(c.before), c.of(c.after), c.symbol)
 }
 
-// conclude records the effect of a rule. The rule has helped if CPU usage or etcd's traffic fell by a fifth and none of
-// them rose. Memory does not count, because Go releases it only minutes later. An outage lowers the load too, so if a
-// pod could not be scraped, the status is left for another measurement, unless last is true.
-func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, last bool) {
+// recordEffect writes a rule's effect to the status. The rule helped if a CPU usage or etcd's traffic fell by 20% and
+// none rose. Memory is ignored, because Go releases it only minutes later. An outage lowers the load too, so if a pod
+// could not be scraped, the status is left for another measurement, unless this is the last attempt.
+func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, lastAttempt bool) {
 	before := &v1alpha1.ControlPlaneLoad{}
 	if s.Effect != nil && s.Effect.Before != nil {
 		before = s.Effect.Before
@@ -172,13 +172,13 @@ func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad,
 	figures := fmt.Sprintf("%s, %s, %s, %s, %s", rates[0], rates[1], rates[2],
 		change{"API server memory", gibibytes, before.APIServer.Memory, after.APIServer.Memory},
 		change{"etcd memory", gibibytes, before.Etcd.Memory, after.Etcd.Memory})
-	switch lost, risen := slices.ContainsFunc(rates, change.lost), slices.IndexFunc(rates, change.rose); {
-	case lost && !last:
+	switch missing, firstRise := slices.ContainsFunc(rates, change.lost), slices.IndexFunc(rates, change.rose); {
+	case missing && !lastAttempt:
 		return
-	case lost || !slices.ContainsFunc(rates, change.known):
+	case missing || !slices.ContainsFunc(rates, change.known):
 		s.Phase, s.Message = v1alpha1.PhaseDegraded, "the effect is unknown, because a pod restarted or could not be scraped"
-	case risen >= 0:
-		s.Phase, s.Message = v1alpha1.PhaseDegraded, rates[risen].name+" rose: "+figures
+	case firstRise >= 0:
+		s.Phase, s.Message = v1alpha1.PhaseDegraded, rates[firstRise].name+" rose: "+figures
 	case slices.ContainsFunc(rates, change.fell):
 		s.Phase, s.Message = v1alpha1.PhaseVerified, figures
 	default:

@@ -99,9 +99,9 @@ func blockedEmergency(components []Component) (reason, message string) {
 	var messages []string
 	for _, c := range components {
 		switch {
-		case c.Plan.Stalled != "":
+		case c.Plan.Stalled != "": // blocked by admission
 			reason, messages = reasonAdmissionRefused, append(messages, c.State.Component+": "+c.Plan.Stalled)
-		case c.Plan.Blocked != "":
+		case c.Plan.Blocked != "": // blocked by bounds.max or node capacity
 			reason, messages = cmp.Or(reason, reasonRescueBlocked), append(messages, c.State.Component+": "+c.Plan.Blocked)
 		}
 	}
@@ -112,8 +112,8 @@ func blockedEmergency(components []Component) (reason, message string) {
 func foreignWriter(components []Component) string {
 	for _, c := range components {
 		switch o := c.State; {
-		case o.Foreign == "" || o.PodsOnly || c.Plan.Acts():
-		case !o.Yields.IsZero():
+		case o.Foreign == "" || o.PodsOnly || c.Plan.Acts(): // No other field manager (Foreign) is in the way.
+		case !o.Yields.IsZero(): // The other manager's size is kept until this time.
 			return fmt.Sprintf("%s: %s overwrote the autoscaled size, so only emergency scale-ups and overrides are "+
 				"applied until %s; remove the container's resources from the manifest that %[2]s applies to restore "+
 				"the autoscaled size",

@@ -12,7 +12,7 @@ import (
 // is safe, because a scale-down also covers the current recommendation.
 const needNoisePercent = 5
 
-// unlessOnlyIdleContinues returns the old status if the only change is that its idle periods continue, which the uptime
+// skipIdleOnlyUpdate returns the old status if the only change is that its idle periods continue, which the uptime
 // Lease already shows. Whenever the status is written for another reason, it gets the exact values.
 func unlessOnlyIdleContinues(in *Input, next *v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScalerStatus {
 	old, kept := &in.Scaler.Status, *next

@@ -103,8 +103,7 @@ func (r *Resolver) listPolicies(ctx context.Context, namespace string) ([]v1alph
 	return policies, nil
 }
 
-// unknownComponent reports the first component in the spec that the target lacks. Expired overrides have no effect, so
-// they are ignored.
+// unknownComponent reports the first component in the spec that the target lacks. It ignores expired overrides.
 func unknownComponent(cs *v1alpha1.ClusterScaler, known []string, now time.Time) Fault {
 	fault := func(field, name string) Fault {
 		return Fault{ReasonUnknownComponent, fmt.Sprintf("%s refers to unknown component %q; use one of: %s",

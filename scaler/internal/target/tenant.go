@@ -140,8 +140,7 @@ func (r *Resolver) followMigration(ctx context.Context, c *Component, tc *v1alph
 	return client.IgnoreNotFound(err)
 }
 
-// locateAuxiliary fills in what differs for a gateway, a tunnel server or a backup agent. pods are those of the tenant's
-// namespace.
+// locateAuxiliary sets the workload, size and pods of a gateway, tunnel server or backup agent. pods are the tenant's.
 func (r *Resolver) locateAuxiliary(
 	ctx context.Context, c *Component, aux auxiliary.Component, tc *v1alpha1.TenantCluster, pods []corev1.Pod,
 ) error {
