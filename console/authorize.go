@@ -103,8 +103,8 @@ func (r *request) authorizeKeys() error {
 	return err
 }
 
-// visibleNamespaces returns a test for the namespaces in which the viewer may list the objects of all stores. It fails
-// if there is none.
+// visibleNamespaces returns a predicate for the namespaces in which the viewer may list the objects of all stores.
+// It fails if there is none.
 func (r *request) visibleNamespaces(stores ...*store) (func(string) bool, error) {
 	everywhere := func(string) bool { return true }
 	if r.viewer == nil {

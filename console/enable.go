@@ -20,8 +20,8 @@ type enableSnippet struct {
 	Values string `json:"values,omitempty"`
 }
 
-// enable returns the change that sets both scaling modes of a component to Auto, or nil if they already are. Setting
-// them on the component overrides every ScalingPolicy and affects nothing else. Rollbacks need mode.up.
+// autoModeSnippet returns the YAML that sets a component's mode.down and mode.up to Auto, or nil if they already are.
+// mode.up is needed to roll back a scale-down. Modes on a component override every ScalingPolicy, for it alone.
 func enable(e *explain.Explanation, component string) *enableSnippet {
 	if e.Mode(component) == (v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}) {
 		return nil

@@ -12,7 +12,7 @@ import (
 )
 
 func etcdClusters(r *request) (any, error) {
-	return list(r, func(in *region) *store { return in.etcdClusters }, nameOrder[*v1alpha1.EtcdCluster])
+	return list(r, func(reg *region) *store { return reg.etcdClusters }, nameOrder[*v1alpha1.EtcdCluster])
 }
 
 func isFailing(f v1alpha1.EtcdFeature) bool { return f.State == "Failing" }
@@ -52,17 +52,17 @@ func etcdCluster(r *request) (any, error) {
 			return nil, err // It is still loading.
 		}
 	}
-	this := v1alpha1.EtcdClusterRef{Name: r.key.Name}
+	ref := v1alpha1.EtcdClusterRef{Name: r.key.Name}
 	return etcdView{
 		listed: cluster, Mode: etcdops.Mode(cluster.Object), Tenant: cluster.Object.TenantName(),
-		Inspections: related(r, "EtcdInspection", func(o *v1alpha1.EtcdInspection) bool { return o.Spec.ClusterRef == this }),
-		Backups:     related(r, "EtcdBackup", func(o *v1alpha1.EtcdBackup) bool { return o.Spec.ClusterRef == this }),
-		Restores:    related(r, "EtcdRestore", func(o *v1alpha1.EtcdRestore) bool { return o.Spec.ClusterRef == this }),
+		Inspections: related(r, "EtcdInspection", func(o *v1alpha1.EtcdInspection) bool { return o.Spec.ClusterRef == ref }),
+		Backups:     related(r, "EtcdBackup", func(o *v1alpha1.EtcdBackup) bool { return o.Spec.ClusterRef == ref }),
+		Restores:    related(r, "EtcdRestore", func(o *v1alpha1.EtcdRestore) bool { return o.Spec.ClusterRef == ref }),
 		Migrations: related(r, "EtcdMigration", func(o *v1alpha1.EtcdMigration) bool {
-			return o.Spec.Source == this || o.Spec.Target == this
+			return o.Spec.Source == ref || o.Spec.Target == ref
 		}),
 		Mirrors: related(r, "EtcdMirror", func(o *v1alpha1.EtcdMirror) bool {
-			return o.Spec.Source == this || o.Spec.Target == this
+			return o.Spec.Source == ref || o.Spec.Target == ref
 		}),
 	}, nil
 }

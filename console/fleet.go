@@ -61,12 +61,12 @@ func fleet(r *request) (any, error) {
 	var view fleetView
 	var rows []*row
 	namespaces := sets.New[string]()
-	err = r.eachRegion(func(in *region) error {
-		visible, err := r.visibleTenants(in)
+	err = r.eachRegion(func(reg *region) error {
+		visible, err := r.visibleTenants(reg)
 		if err != nil {
 			return err
 		}
-		for _, row := range in.currentRows(r.now) {
+		for _, row := range reg.currentRows(r.now) {
 			if !visible(row.Namespace) {
 				continue
 			}
@@ -89,12 +89,12 @@ func fleet(r *request) (any, error) {
 	return view, err
 }
 
-// visibleTenants waits for a region's tenants, and returns a test for the namespaces whose tenants the viewer may see.
-func (r *request) visibleTenants(in *region) (func(string) bool, error) {
-	if err := r.await(in, in.tenants, in.scalers); err != nil {
+// visibleTenants returns a predicate for the namespaces whose tenants the viewer may see. It fails until caches sync.
+func (r *request) visibleTenants(reg *region) (func(string) bool, error) {
+	if err := r.await(reg, reg.tenants, reg.scalers); err != nil {
 		return nil, err
 	}
-	downtimes := *in.downtimes.Load()
+	downtimes := *reg.downtimes.Load()
 	for _, shard := range slices.Sorted(maps.Keys(downtimes)) {
 		if downtimes[shard] == 0 {
 			continue
@@ -104,9 +104,9 @@ func (r *request) visibleTenants(in *region) (func(string) bool, error) {
 			subject = "Shard " + shard + " of the cluster-scaler"
 		}
 		r.warn("%s of region %s has been down for %s, so OOM kills are not handled. Run metapilot doctor.",
-			subject, in.Name, duration.HumanDuration(downtimes[shard]))
+			subject, reg.Name, duration.HumanDuration(downtimes[shard]))
 	}
-	return r.visibleNamespaces(in.tenants, in.scalers, in.records)
+	return r.visibleNamespaces(reg.tenants, reg.scalers, reg.records)
 }
 
 func (r *request) rowFilter() (func(*row) bool, error) {

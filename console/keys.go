@@ -22,16 +22,16 @@ func (r *request) connectEtcd(field, value string) (*etcdops.Session, error) {
 	if r.viewer != nil {
 		klog.InfoS("Browsing etcd", "user", r.viewer.name, "cluster", r.key.String(), field, []byte(value))
 	}
-	in, ec := r.region(), &v1alpha1.EtcdCluster{}
-	err := in.client.Get(r.ctx, r.key, ec)
+	reg, ec := r.region(), &v1alpha1.EtcdCluster{}
+	err := reg.client.Get(r.ctx, r.key, ec)
 	var dial etcdaccess.Dialer
 	if err == nil && ec.Spec.Imported == nil {
-		dial, err = etcdops.PortForward(in.Config)
+		dial, err = etcdops.PortForward(reg.Config)
 	}
 	if err != nil {
 		return nil, err
 	}
-	session, err := etcdops.Connect(r.ctx, in.client, ec, dial, "")
+	session, err := etcdops.Connect(r.ctx, reg.client, ec, dial, "")
 	if r.viewer != nil && apierrors.IsForbidden(err) {
 		return nil, unavailable("The console has no access to this etcd cluster. Set console.tenantKeys in the chart, or "+
 			"bind the ClusterRole metapilot:console-etcd-access in the namespace of a standalone cluster: %v", err)

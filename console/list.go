@@ -24,30 +24,30 @@ type conditioned interface {
 	GetConditions() []metav1.Condition
 }
 
-func describe[T conditioned](in *region, object T) listed[T] {
+func describe[T conditioned](reg *region, object T) listed[T] {
 	h := conditionsHeadline(object.GetConditions())
 	if cluster, ok := any(object).(*v1alpha1.EtcdCluster); ok {
 		h = withFailingFeature(h, cluster)
 	}
-	return listed[T]{in.Name, object, h}
+	return listed[T]{reg.Name, object, h}
 }
 
 // conditionsHeadline summarizes an object's status from the conditions that all of Metapilot's kinds share.
 func conditionsHeadline(conditions []metav1.Condition) headline {
-	of := func(severity explain.Severity, c *metav1.Condition) headline {
+	headlineFrom := func(severity explain.Severity, c *metav1.Condition) headline {
 		return headline{Severity: severity, Summary: c.Reason, Reason: c.Message}
 	}
 	if c := explain.TrueCondition(conditions, v1alpha1.StalledCondition); c != nil {
-		return of(explain.Critical, c)
+		return headlineFrom(explain.Critical, c)
 	}
 	if c := explain.TrueCondition(conditions, v1alpha1.ReconcilingCondition); c != nil {
-		return of(explain.InProgress, c)
+		return headlineFrom(explain.InProgress, c)
 	}
 	if abnormal := explain.AbnormalConditions(conditions); len(abnormal) > 0 {
 		if abnormal[0].Reason == v1alpha1.HibernatedReason {
-			return of(explain.Info, &abnormal[0])
+			return headlineFrom(explain.Info, &abnormal[0])
 		}
-		return of(explain.Warning, &abnormal[0])
+		return headlineFrom(explain.Warning, &abnormal[0])
 	}
 	if len(conditions) == 0 {
 		return headline{Severity: explain.Info, Summary: "Not reconciled yet"}
@@ -60,9 +60,9 @@ func conditionsHeadline(conditions []metav1.Condition) headline {
 func list[T conditioned](r *request, storeOf func(*region) *store, order func(a, b T) int) (page[listed[T]], error) {
 	var all []listed[T]
 	matches := r.matcher()
-	err := r.eachRegion(func(in *region) error {
-		s := storeOf(in)
-		if err := r.await(in, s); err != nil {
+	err := r.eachRegion(func(reg *region) error {
+		s := storeOf(reg)
+		if err := r.await(reg, s); err != nil {
 			return err
 		}
 		visible, err := r.visibleNamespaces(s)
@@ -71,7 +71,7 @@ func list[T conditioned](r *request, storeOf func(*region) *store, order func(a,
 		}
 		for o := range objects[T](s, visible) {
 			if matches(o.GetNamespace() + "/" + o.GetName()) {
-				all = append(all, describe(in, o))
+				all = append(all, describe(reg, o))
 			}
 		}
 		return nil

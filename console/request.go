@@ -44,7 +44,7 @@ type response struct {
 	Error    *problem `json:"error,omitempty"`
 }
 
-// problem is an API error with an HTTP status and a reason, by which the UI chooses what to show.
+// apiError is an API error with an HTTP status and a reason, by which the UI chooses what to show.
 type problem struct {
 	status  int
 	Reason  string `json:"reason"`
@@ -195,7 +195,7 @@ func pageOf[T any](r *request, all []T) page[T] {
 	return page[T]{Items: items, Total: len(all), Page: number, Size: pageSize}
 }
 
-// matcher returns a test for lower-case text that passes if it contains every word of the query's search.
+// matcher returns a predicate that reports whether a lower-case text contains every word of the search parameter q.
 func (r *request) matcher() func(string) bool {
 	words := strings.Fields(strings.ToLower(r.query.Get("q")))
 	return func(text string) bool {

@@ -24,7 +24,7 @@ type savingsView struct {
 	Groups []*savingSums `json:"groups"`
 }
 
-// savingSums are the requests that changes free, by the state of the change.
+// savingSums totals the CPU and memory requests that scale-downs free, by the state of the scale-down.
 type savingSums struct {
 	Name      string  `json:"name"`
 	Tenants   int32   `json:"tenants"`
@@ -82,7 +82,7 @@ type savingView struct {
 	Enable    *enableSnippet `json:"enable,omitempty"`
 }
 
-// savings serves the savings page. It gives the builder of metapilot report only the objects that the viewer may see.
+// savings serves the savings page. It computes the same data as metapilot report, from the objects the viewer may see.
 func savings(r *request) (any, error) {
 	from, err := r.since(7 * 24 * time.Hour)
 	if err != nil {
@@ -98,9 +98,9 @@ func savings(r *request) (any, error) {
 	}
 	view := savingsView{Groups: []*savingSums{}}
 	var all []saving
-	err = r.eachRegion(func(in *region) error {
-		status, err := r.report(in, options, func(item report.Item) {
-			if s := (saving{item, in}); s.state() == state && (group == "" || item.Groups[0] == group) {
+	err = r.eachRegion(func(reg *region) error {
+		status, err := r.report(reg, options, func(item report.Item) {
+			if s := (saving{item, reg}); s.state() == state && (group == "" || item.Groups[0] == group) {
 				all = append(all, s)
 			}
 		})
@@ -113,37 +113,37 @@ func savings(r *request) (any, error) {
 	return view, err
 }
 
-func (r *request) report(in *region, options report.Options, visit func(report.Item)) (*v1alpha1.FleetReportStatus, error) {
-	if err := r.await(in, in.records); err != nil {
+func (r *request) report(reg *region, options report.Options, visit func(report.Item)) (*v1alpha1.FleetReportStatus, error) {
+	if err := r.await(reg, reg.records); err != nil {
 		return nil, err
 	}
-	visible, err := r.visibleTenants(in)
+	visible, err := r.visibleTenants(reg)
 	if err != nil {
 		return nil, err
 	}
-	if in.Namespace != "" || !visible(metav1.NamespaceAll) {
-		options.Namespace = "(some)" // The builder must not take these tenants for the whole fleet.
+	if reg.Namespace != "" || !visible(metav1.NamespaceAll) {
+		options.Namespace = "(some)" // Any non-empty value marks the report as covering only part of the fleet.
 	}
 	b, err := report.New(options)
 	if err != nil {
 		return nil, err
 	}
 	b.OnSaving(visit)
-	for tc := range objects[*v1alpha1.TenantCluster](in.tenants, visible) {
+	for tc := range objects[*v1alpha1.TenantCluster](reg.tenants, visible) {
 		b.Tenant(tc)
 	}
-	for cs := range objects[*v1alpha1.ClusterScaler](in.scalers, visible) {
+	for cs := range objects[*v1alpha1.ClusterScaler](reg.scalers, visible) {
 		b.Scaler(cs, scaler.TenantOf(cs))
 	}
-	for record := range objects[*v1alpha1.ScalingRecord](in.records, visible) {
+	for record := range objects[*v1alpha1.ScalingRecord](reg.records, visible) {
 		b.Record(record)
 	}
 	status := &b.Report().Status
 	for _, gap := range status.Unknown {
-		r.warn("The totals of region %s are incomplete; %s.", in.Name, gap)
+		r.warn("The totals of region %s are incomplete; %s.", reg.Name, gap)
 	}
 	if more := status.Summaries[0].More; more > 0 {
-		r.warn("The %d smallest groups of region %s are not listed.", more, in.Name)
+		r.warn("The %d smallest groups of region %s are not listed.", more, reg.Name)
 	}
 	return status, nil
 }
@@ -163,7 +163,7 @@ func (v *savingsView) add(status *v1alpha1.FleetReportStatus) {
 // describeSavings returns a page of the savings, largest first.
 func describeSavings(r *request, all []saving) page[savingView] {
 	slices.SortFunc(all, func(a, b saving) int {
-		if order := cmp.Compare(b.Worth, a.Worth); order != 0 {
+		if order := cmp.Compare(b.Worth, a.Worth); order != 0 { // Worth is the saving converted to cores.
 			return order
 		}
 		return slices.Compare(a.identity(), b.identity())

@@ -92,7 +92,7 @@ func (s *store) observe(err error) {
 	s.failure.Store(&err)
 }
 
-// ready starts the store if necessary, and fails until it has listed all objects once.
+// startAndCheckSynced starts the store if necessary, and fails until it has listed all objects once.
 func (s *store) ready() error {
 	s.start()
 	failure := s.failure.Load()
@@ -109,8 +109,8 @@ func (s *store) ready() error {
 	return fmt.Errorf("listing %ss: %w", s.kind, *failure)
 }
 
-// await starts the stores and returns an error until all have synced. It warns if one has lost its watch.
-func (r *request) await(in *region, stores ...*store) error {
+// requireSynced starts the stores and returns an error until all have synced. It warns if one has lost its watch.
+func (r *request) await(reg *region, stores ...*store) error {
 	for _, s := range stores {
 		s.start()
 	}
@@ -121,7 +121,7 @@ func (r *request) await(in *region, stores ...*store) error {
 	}
 	for _, s := range stores {
 		if failure := s.failure.Load(); failure != nil {
-			r.warn("Disconnected from region %s, so this may be outdated: %v", in.Name, *failure)
+			r.warn("Disconnected from region %s, so this may be outdated: %v", reg.Name, *failure)
 			break
 		}
 	}

@@ -61,18 +61,18 @@ type ruleView struct {
 
 // explainTenant authorizes a request for one tenant, and then looks it up.
 func (r *request) explainTenant() (*explain.Explanation, error) {
-	in := r.region()
-	if err := r.authorizeList(in.tenants, in.scalers, in.records); err != nil {
+	reg := r.region()
+	if err := r.authorizeList(reg.tenants, reg.scalers, reg.records); err != nil {
 		return nil, err
 	}
-	if err := r.await(in, in.tenants, in.scalers); err != nil {
+	if err := r.await(reg, reg.tenants, reg.scalers); err != nil {
 		return nil, err
 	}
-	e := in.explanation(r.key.String(), byScaler, r.now)
+	e := reg.explanation(r.key.String(), byScaler, r.now)
 	if e == nil {
-		return nil, notFound("There is no tenant or ClusterScaler %s in region %s.", r.key, in.Name)
+		return nil, notFound("There is no tenant or ClusterScaler %s in region %s.", r.key, reg.Name)
 	}
-	e.Downtime = (*in.downtimes.Load())[shardlease.ShardOf(e.Tenant)]
+	e.Downtime = (*reg.downtimes.Load())[shardlease.ShardOf(e.Tenant)]
 	return e, nil
 }
 

@@ -26,10 +26,10 @@ func trim(object any) {
 	case *v1alpha1.ScalingRecord:
 		s := &o.Spec
 		o.Labels, s.Evidence, s.Causes, s.Proposals = nil, nil, nil, nil
-		if !model.IsRescue(s.Source) { // Pages link an OOM kill only to the record that responded to it.
+		if !model.IsRescue(s.Source) { // Pages link an OOM kill only to the emergency scale-up that it caused.
 			s.Kills = nil
 		}
-		s.Guards = filter(s.Guards, func(g v1alpha1.GuardVerdict) bool { return g.Held })
+		s.Guards = filter(s.Guards, func(g v1alpha1.GuardVerdict) bool { return g.Held }) // Keep the guards that blocked it.
 		o.Status = v1alpha1.ScalingRecordStatus{Phase: o.Status.Phase, Message: o.Status.Message}
 	case *v1alpha1.EtcdCluster:
 		o.Status.Endpoints, o.Status.Gateway = nil, nil

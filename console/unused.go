@@ -17,16 +17,16 @@ type unusedView struct {
 // unusedSavings serves, for each region, the savings that are missed because scale-down or node packing is off.
 func unusedSavings(r *request) (any, error) {
 	views := []unusedView{}
-	err := r.eachRegion(func(in *region) error {
-		visible, err := r.visibleTenants(in)
+	err := r.eachRegion(func(reg *region) error {
+		visible, err := r.visibleTenants(reg)
 		if err != nil {
 			return err
 		}
 		var fleet estimate.Fleet
-		for cs := range objects[*v1alpha1.ClusterScaler](in.scalers, visible) {
+		for cs := range objects[*v1alpha1.ClusterScaler](reg.scalers, visible) {
 			fleet.AddScaler(cs)
 		}
-		var reader client.Reader = in.client
+		var reader client.Reader = reg.client
 		if r.viewer != nil {
 			reader = r.viewer.client
 		}
@@ -38,7 +38,7 @@ func unusedSavings(r *request) (any, error) {
 			fleet.AddNodes(nodes.Items)
 		}
 		if report := fleet.Report(); report != nil {
-			views = append(views, unusedView{report, in.Name})
+			views = append(views, unusedView{report, reg.Name})
 		}
 		return nil
 	})

@@ -40,10 +40,10 @@ func eachProbedTenant(ctx context.Context, cache client.Reader, visit func(*v1al
 		if namespace, err := tenanttrust.Namespace(ctx, cache, tc); err != nil || namespace == "" {
 			continue
 		}
-		// Unlike Shard.Owns, Shard.Enter waits until a newly elected leader knows which tenants it owns.
-		if leave, ok := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(tc)); ok {
+		// Enter keeps the tenant in this shard until release. After a failover, it waits until ownership is known.
+		if release, owned := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(tc)); owned {
 			visit(tc)
-			leave()
+			release()
 		}
 	}
 	return nil
@@ -56,12 +56,12 @@ func (o *options) outageReporter(recorder events.EventRecorder) func(model.Fleet
 	if s := o.Shard(); s != nil {
 		lease, prefix, scope = o.Lease(s.LeaseName()), "shard "+s.LeaseName()+": ", "in shard "+s.LeaseName()
 	}
-	return func(f model.Fleet) {
-		if f.Outage {
-			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s%s", prefix, f.Stopped())
+	return func(probeSummary model.Fleet) {
+		if probeSummary.Outage {
+			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s%s", prefix, probeSummary.Stopped())
 			return
 		}
 		recorder.Eventf(lease, nil, corev1.EventTypeNormal, "FleetGoesOn", "Scale",
-			"scale-down resumed %s: API probes are failing for %d of %d tenants", scope, f.Failing, f.Tenants)
+			"scale-down resumed %s: API probes are failing for %d of %d tenants", scope, probeSummary.Failing, probeSummary.Tenants)
 	}
 }

@@ -24,11 +24,11 @@ import (
 
 type options struct {
 	program.Options
-	period   time.Duration
+	period   time.Duration // polling interval of the metrics API
 	budget   scaler.Budget
 	sizes    string // file of a size table; empty for the default
 	records  int
-	inPlace  bool
+	inPlace  bool // --sizing-policy: pods can be resized without a restart
 	scraping scrapeFlags
 	probes   probes.Config
 	events   notify.Options
@@ -96,13 +96,13 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	all, err := o.sources(m, recorder)
+	sources, err := o.sources(m, recorder)
 	if err != nil {
 		return err
 	}
 	r := &scaler.Reconciler{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Recorder: recorder, Clock: clock.RealClock{},
-		Sources: all, Budget: o.budget, Workers: o.Workers, Sizes: sizes, Records: o.records,
+		Sources: sources, Budget: o.budget, Workers: o.Workers, Sizes: sizes, Records: o.records,
 		SizeInTemplate: !o.inPlace, LeaseNamespace: o.Lease(actuator.Owner).Namespace,
 	}
 	if err := r.SetupWithManager(m); err != nil {

@@ -20,7 +20,7 @@ import (
 
 // scrapeFlags configure the sources that scrape tenant components and kubelets.
 type scrapeFlags struct {
-	bytes   int64  // per second; 0 disables scraping
+	bytes   int64  // 0 disables scraping
 	account string // ServiceAccount for kubelets; empty disables kubelet scraping
 	caFile  string // verifies the kubelets' serving certificates
 
@@ -128,7 +128,7 @@ func (b *sourceBuilder) kubelets() (source.Source, error) {
 	return b.scraping.prometheus.apply(kubelets.New(c, kubelets.TokenOf(c, account), tlsConfig, clock.RealClock{}, b.bandwidth))
 }
 
-// programs returns the source that scrapes API servers and etcd members, or nil if scraping is disabled.
+// componentScraper returns the source that scrapes API servers and etcd members, or nil if scraping is disabled.
 func (b *sourceBuilder) programs() (source.Source, error) {
 	if b.scraping.bytes == 0 {
 		return nil, nil

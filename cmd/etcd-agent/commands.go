@@ -28,7 +28,7 @@ const (
 	maxMessageBytes = 1500
 	// backupMemoryLimit is the Go soft memory limit of the backup agent, chosen to keep the process below 128 MiB.
 	backupMemoryLimit = 80 << 20
-	// backupInitialLimit is the container's default memory limit.
+	// backupInitialLimit is the container's default memory limit. Above it, the Go soft limit grows too.
 	backupInitialLimit = 256 << 20
 	// idleInterval is how long an upload may wait while only routine keys such as Leases change. It is shorter than the
 	// history that API servers keep. The operator does not set the flag, because the previous release's agent lacks it.

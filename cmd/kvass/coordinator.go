@@ -62,17 +62,17 @@ func run(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
-	targets, err := discovery.New(ctx, log, registry, o.removalDelay)
+	discoverer, err := discovery.New(ctx, log, registry, o.removalDelay)
 	if err != nil {
 		return err
 	}
-	targets.Kubeconfig = o.kubeconfig
+	discoverer.Kubeconfig = o.kubeconfig
 	client, err := o.access.Client()
 	if err != nil {
 		return err
 	}
 	c := coordinator.New(o.Options, coordinator.Deps{
-		Discovery: targets, Estimator: estimate.New(ctx, log, o.estimate), Shards: provider, HTTP: client, Log: log, Registry: registry,
+		Discovery: discoverer, Estimator: estimate.New(ctx, log, o.estimate), Shards: provider, HTTP: client, Log: log, Registry: registry,
 		LastGood: o.lastGoodStore(kube),
 	})
 	listener, err := net.Listen("tcp", o.listen)
@@ -82,16 +82,16 @@ func run(ctx context.Context, o *options) error {
 	log.Info("Listening", "address", listener.Addr())
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	failed := make(chan error, 2)
-	go func() { failed <- o.access.Serve(ctx, listener, web.Handler(c, registry, o.access.Guard)) }()
-	// Parsing the jobs of a large fleet takes longer than a liveness probe waits, so the server starts first.
+	errs := make(chan error, 2)
+	go func() { errs <- o.access.Serve(ctx, listener, web.Handler(c, registry, o.access.Guard)) }()
+	// Load and watch the configuration after the server starts: for a large fleet, parsing outlasts a liveness probe.
 	if err := c.Follow(ctx, o.config); err != nil {
 		return err
 	}
-	go targets.Run(ctx)
+	go discoverer.Run(ctx)
 	go c.Run(ctx)
-	go func() { failed <- runLeaderElection(ctx, candidate, c, log) }()
-	return <-failed
+	go func() { errs <- runLeaderElection(ctx, candidate, c, log) }()
+	return <-errs
 }
 
 // rejoinDelay is the wait after losing leadership, which gives another coordinator time to take over.
@@ -150,7 +150,7 @@ func (o *options) providerAndCandidate(client kubernetes.Interface, log *slog.Lo
 func (o *options) candidate(client kubernetes.Interface) (lead.Candidate, error) {
 	if o.leaderLease == "" {
 		o.leaderFile = cmp.Or(o.leaderFile, o.config+".leader")
-		o.Kept = cmp.Or(o.Kept, o.leaderFile+".config")
+		o.Kept = cmp.Or(o.Kept, o.leaderFile+".config") // The default of --config.last-good-file.
 		return lead.File{Path: o.leaderFile}, nil
 	}
 	namespace, name, ok := strings.Cut(o.leaderLease, "/")

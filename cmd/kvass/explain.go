@@ -33,7 +33,7 @@ func explainCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if found.Waits != "" {
+			if found.Waits != "" { // The reason why the coordinator has not assigned targets yet.
 				return fmt.Errorf("no assignment yet: %s", found.Waits)
 			}
 			if len(found.Targets) == 0 {

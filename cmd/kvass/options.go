@@ -22,7 +22,7 @@ type options struct {
 	access       wire.Access
 	storageMode  string
 
-	targetShare float64
+	targetShare float64 // --cap.target-ratio: the fraction of a shard's series that one target may have
 
 	shardsFile     string
 	statefulSets   []string
@@ -37,7 +37,7 @@ type options struct {
 	lastGoodSecret string // namespace/name
 }
 
-// check validates the flags, and fills in the coordinator options that are derived from them.
+// validateAndComplete validates the flags, and fills in the coordinator options that are derived from them.
 func (o *options) check() error {
 	switch {
 	case o.storageMode != string(assign.Dedup) && o.storageMode != string(assign.Single):
@@ -46,7 +46,7 @@ func (o *options) check() error {
 		return fmt.Errorf("--shards.max %d is less than --shards.min %d", o.Policy.Max, o.Policy.Min)
 	case o.leaderFile != "" && o.leaderLease != "":
 		return errors.New("--leader.file and --leader.lease are mutually exclusive")
-	case o.Look <= 0:
+	case o.Look <= 0: // Look is the polling interval of the sidecars.
 		return errors.New("--shards.interval must be greater than 0")
 	case o.estimate.AtOnce < 1:
 		return errors.New("--probe.concurrency must be at least 1")
@@ -55,14 +55,14 @@ func (o *options) check() error {
 	}
 	o.SampleLimit = uint(min(max(o.targetShare*o.Cap.Series, 0), math.MaxInt32))
 	o.View = assign.StorageMode(o.storageMode)
-	o.Doubt = o.removalDelay.For // How long after startup the shards keep undiscovered targets.
+	o.Doubt = o.removalDelay.For // Grace period after startup, in which shards keep targets not yet discovered.
 	o.estimate.Bytes = o.Cap.Bytes > 0
 	return errors.Join(o.checkShardSource(), o.checkRatios(), o.access.Check(o.listen))
 }
 
 func (o *options) checkShardSource() error {
-	sources, processes := 0, len(strings.Fields(o.command)) > 0
-	for _, given := range []bool{o.shardsFile != "", len(o.statefulSets) > 0, processes} {
+	sources, hasCommand := 0, len(strings.Fields(o.command)) > 0
+	for _, given := range []bool{o.shardsFile != "", len(o.statefulSets) > 0, hasCommand} {
 		if given {
 			sources++
 		}
@@ -70,9 +70,9 @@ func (o *options) checkShardSource() error {
 	switch {
 	case sources != 1:
 		return errors.New("set exactly one of --shards.file, --shards.statefulset or --shards.command")
-	case processes && o.Policy.Max == 0:
+	case hasCommand && o.Policy.Max == 0:
 		return errors.New("--shards.command requires a limit on the number of shards, such as --shards.max=4")
-	case processes && o.leaderLease != "":
+	case hasCommand && o.leaderLease != "":
 		return errors.New("--shards.command runs shards on this host and cannot be combined with --leader.lease; " +
 			"use --leader.file or omit both leader flags")
 	}
@@ -98,7 +98,7 @@ func (o *options) checkLastGood() error {
 	case o.lastGoodSecret == "":
 	case namespace == "" || name == "" || strings.Contains(name, "/"):
 		return fmt.Errorf("invalid --config.last-good-secret %q: expected namespace/name", o.lastGoodSecret)
-	case o.Kept != "":
+	case o.Kept != "": // Kept holds --config.last-good-file.
 		return errors.New("set only one of --config.last-good-file and --config.last-good-secret")
 	}
 	return nil

@@ -90,12 +90,12 @@ func parse(args []string) (options, error) {
 	}
 	o.images.Exact = map[string]string{}
 	for _, pair := range o.imageFlags {
-		of, image, ok := strings.Cut(pair, "=")
-		if !ok || !strings.Contains(of, "@v") || image == "" {
+		nameAndVersion, image, ok := strings.Cut(pair, "=")
+		if !ok || !strings.Contains(nameAndVersion, "@v") || image == "" {
 			return o, fmt.Errorf("invalid --image %q: expected <name>@<version>=<image>, "+
 				"such as kubernetes@v1.36.3=example.org/kubernetes:v1.36.3", pair)
 		}
-		o.images.Exact[of] = image
+		o.images.Exact[nameAndVersion] = image
 	}
 	var err error
 	if o.pullSecrets, err = parsePullSecrets(o.pullSecretFlags); err != nil {

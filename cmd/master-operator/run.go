@@ -67,7 +67,7 @@ func setupFleetControllers(m ctrl.Manager, o options) error {
 }
 
 func setupTenantControllers(m ctrl.Manager, o options) (err error) {
-	cached, direct, now := m.GetClient(), m.GetAPIReader(), clock.RealClock{}
+	cached, apiReader, clk := m.GetClient(), m.GetAPIReader(), clock.RealClock{}
 	recorder := m.GetEventRecorder(tenantcluster.Owner)
 	config := plan.Config{
 		Images: o.images, SizeInTemplate: !o.sizingPolicy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs,
@@ -76,13 +76,13 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	}
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&tenantcluster.Reconciler{
-			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: config, Network: o.network,
+			Client: cached, Direct: apiReader, Recorder: recorder, Clock: clk, Config: config, Network: o.network,
 			Workers: o.Workers, StartQueue: &tenantcluster.StartQueue{Limit: o.maxStarting}, RequireSecretLabel: o.requireSecretLabel,
 		},
 		&tenantworkers.Reconciler{
-			Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers, RequireSecretLabel: o.requireSecretLabel,
+			Client: cached, Direct: apiReader, Clock: clk, Images: o.images, Workers: o.Workers, RequireSecretLabel: o.requireSecretLabel,
 		},
-		&tenantrotation.Reconciler{Client: cached, Direct: direct, Workers: o.Workers},
+		&tenantrotation.Reconciler{Client: cached, Direct: apiReader, Workers: o.Workers},
 	} {
 		err = errors.Join(err, controller.SetupWithManager(m))
 	}

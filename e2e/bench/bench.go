@@ -51,39 +51,39 @@ type Row struct {
 	Rivals map[string]*float64 `json:"rivals"`
 	Aim    string              `json:"aim"`
 	Holds  *bool               `json:"holds"` // whether the target in Aim is met; nil without a target or a measurement
-	How    string              `json:"how"`
+	How    string              `json:"how"`   // how the value was measured
 }
 
 // AtMost returns a row that passes if our result is at most bound.
-func AtMost(metric, unit string, ours, bound float64, how string) Row {
-	holds := ours <= bound
-	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: fmt.Sprintf("<= %g", bound), Holds: &holds, How: how}
+func AtMost(metric, unit string, ours, bound float64, description string) Row {
+	passed := ours <= bound
+	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: fmt.Sprintf("<= %g", bound), Holds: &passed, How: description}
 }
 
 // AtLeast returns a row that passes if our result is at least bound.
-func AtLeast(metric, unit string, ours, bound float64, how string) Row {
-	holds := ours >= bound
-	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: fmt.Sprintf(">= %g", bound), Holds: &holds, How: how}
+func AtLeast(metric, unit string, ours, bound float64, description string) Row {
+	passed := ours >= bound
+	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: fmt.Sprintf(">= %g", bound), Holds: &passed, How: description}
 }
 
 // Less returns a row that passes if our result is below the competitor's.
-func Less(metric, unit string, ours float64, rival string, theirs float64, how string) Row {
-	holds := ours < theirs
-	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "< " + rival, Holds: &holds, How: how}.Beside(rival, theirs)
+func Less(metric, unit string, ours float64, competitor string, theirs float64, description string) Row {
+	passed := ours < theirs
+	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "< " + competitor, Holds: &passed, How: description}.Beside(competitor, theirs)
 }
 
 // Plain returns an informational row, which has no target.
-func Plain(metric, unit string, ours float64, how string) Row {
-	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "-", How: how}
+func Plain(metric, unit string, ours float64, description string) Row {
+	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "-", How: description}
 }
 
 // Beside adds a competitor's result from the same run.
-func (r Row) Beside(rival string, value float64) Row {
+func (r Row) Beside(competitor string, value float64) Row {
 	r.Rivals = maps.Clone(r.Rivals)
 	if r.Rivals == nil {
 		r.Rivals = map[string]*float64{}
 	}
-	r.Rivals[rival] = &value
+	r.Rivals[competitor] = &value
 	return r
 }
 
@@ -171,11 +171,11 @@ func number(v *float64) string {
 	return fmt.Sprintf("%.1f", *v)
 }
 
-func verdict(holds *bool) string {
+func verdict(passed *bool) string {
 	switch {
-	case holds == nil:
+	case passed == nil:
 		return "-"
-	case *holds:
+	case *passed:
 		return "yes"
 	}
 	return "NO"

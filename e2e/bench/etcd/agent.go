@@ -155,16 +155,16 @@ func (t *trial) sampleRPO(ctx context.Context) (stop func()) {
 func (t *trial) measureThroughput(ctx context.Context) error {
 	for range t.options.rounds {
 		stop := t.sampleRPO(ctx)
-		with, err := t.source.throughput(ctx, t.options.phase)
+		withAgent, err := t.source.throughput(ctx, t.options.phase)
 		stop()
 		if err = errors.Join(err, t.stopBackup()); err != nil {
 			return err
 		}
-		without, err := t.source.throughput(ctx, t.options.phase)
+		withoutAgent, err := t.source.throughput(ctx, t.options.phase)
 		if err = errors.Join(err, t.startBackup(ctx)); err != nil {
 			return err
 		}
-		t.writesWith, t.writesWithout = append(t.writesWith, with), append(t.writesWithout, without)
+		t.writesWith, t.writesWithout = append(t.writesWith, withAgent), append(t.writesWithout, withoutAgent)
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (t *trial) measureThroughput(ctx context.Context) error {
 // writeDuringOutage rewrites a quarter of the data while S3 hangs. That counts for peak memory, but not for the RPO.
 func (t *trial) writeDuringOutage(ctx context.Context) error {
 	t.s3.Freeze()
-	err := t.source.write(ctx, "/registry/pods", t.size<<18)
+	err := t.source.write(ctx, "/registry/pods", t.size<<18) // A quarter of t.size MiB, in bytes.
 	time.Sleep(t.options.phase)
 	t.s3.Thaw()
 	return errors.Join(err, t.catchUp(ctx))
@@ -202,9 +202,9 @@ func agentRows(trials []*trial) []bench.Row {
 		memory = append(memory, bench.AtMost(fmt.Sprintf("agent_rss_mib_at_%d_mib", t.size), "MiB", t.rssMiB, 128,
 			"peak RSS of the backup agent over snapshots, write load and a bucket outage"))
 	}
-	with, without := bench.Median(last.writesWith), bench.Median(last.writesWithout)
-	throughput := bench.AtLeast("backup_write_throughput_ratio", "ratio", with/without, 0.9, fmt.Sprintf(
-		"%.0f puts/s with the agent and %.0f without; %d writers, and all processes share the machine", with, without, writers))
+	withAgent, withoutAgent := bench.Median(last.writesWith), bench.Median(last.writesWithout)
+	throughput := bench.AtLeast("backup_write_throughput_ratio", "ratio", withAgent/withoutAgent, 0.9, fmt.Sprintf(
+		"%.0f puts/s with the agent and %.0f without; %d writers, and all processes share the machine", withAgent, withoutAgent, writers))
 	ours, seed, etcdutl := bench.Median(last.restoreSeconds), bench.Median(last.seedSeconds), bench.Median(last.etcdutlSeconds)
 	return append([]bench.Row{
 		bench.AtMost("restore_hash_mismatches", "restores", float64(mismatches), 0,

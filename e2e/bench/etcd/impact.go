@@ -49,16 +49,16 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 	}
 	t.storage.Prefix += "-latency"
 	start := time.Now()
-	with, err := t.source.writeSteadily(ctx, podKey, func() error { return errors.Join(t.fullCycle(ctx), t.stopBackup()) })
+	p99WithAgent, err := t.source.writeSteadily(ctx, podKey, func() error { return errors.Join(t.fullCycle(ctx), t.stopBackup()) })
 	if err != nil {
 		return nil, err
 	}
-	without, err := t.source.writeSteadily(ctx, podKey, waitFor(ctx, min(time.Since(start), time.Minute)))
+	p99Baseline, err := t.source.writeSteadily(ctx, podKey, waitFor(ctx, min(time.Since(start), time.Minute)))
 	rows = append(rows, bench.AtMost("agent_rss_mib_while_verifying", "MiB", t.rssMiB, 128,
 		"peak RSS, with mapped file pages, while a scheduled snapshot is compared with the replayed chain"))
-	return append(rows, bench.AtMost("backup_write_p99_ratio", "ratio", with/without, 2, fmt.Sprintf("%d MiB, 100 puts/s: "+
+	return append(rows, bench.AtMost("backup_write_p99_ratio", "ratio", p99WithAgent/p99Baseline, 2, fmt.Sprintf("%d MiB, 100 puts/s: "+
 		"%.1f ms through two snapshots, a verification and a catch-up, and %.1f ms without the agent; all processes share "+
-		"the machine", t.size, with*1000, without*1000))), err
+		"the machine", t.size, p99WithAgent*1000, p99Baseline*1000))), err
 }
 
 // fullCycle lets the agent take a snapshot, stops it so that it falls behind, and restarts it. The agent then catches
@@ -93,7 +93,7 @@ func (l *putLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	l.next.ServeHTTP(w, r)
 }
 
-// take returns the times since the last call.
+// take returns the recorded upload times, and clears them.
 func (l *putLog) take() (times []time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -114,16 +114,16 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 	if err := t.startBackup(ctx); err != nil {
 		return nil, err
 	}
-	var busy []time.Time
+	var putTimes []time.Time
 	_, err = t.source.writeSteadily(ctx, podKey, func() error {
 		err := waitFor(ctx, 2*deltaInterval)()
 		puts.take()
 		err = errors.Join(err, waitFor(ctx, time.Minute)())
-		busy = puts.take()
+		putTimes = puts.take()
 		return err
 	})
-	if err = errors.Join(err, t.catchUp(ctx)); err != nil || len(busy) < 2 {
-		return nil, errors.Join(err, fmt.Errorf("the busy agent has made %d uploads", len(busy)))
+	if err = errors.Join(err, t.catchUp(ctx)); err != nil || len(putTimes) < 2 {
+		return nil, errors.Join(err, fmt.Errorf("the busy agent has made %d uploads", len(putTimes)))
 	}
 	puts.take()
 	window := idleInterval + 2*deltaInterval
@@ -131,7 +131,7 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 	return []bench.Row{
 		bench.AtMost("idle_puts_per_minute", "requests", float64(len(puts.take()))/window.Minutes(), 1,
 			"PUTs to the bucket while only a Lease changes"),
-		bench.AtMost("busy_puts_per_minute", "requests", float64(len(busy)-1)/busy[len(busy)-1].Sub(busy[0]).Minutes(), 15,
+		bench.AtMost("busy_puts_per_minute", "requests", float64(len(putTimes)-1)/putTimes[len(putTimes)-1].Sub(putTimes[0]).Minutes(), 15,
 			"PUTs to the bucket while a pod changes 100 times a second, with the default deltaInterval"),
 	}, err
 }

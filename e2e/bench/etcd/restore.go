@@ -31,7 +31,7 @@ func etcdutlRestore(path, dataDir string) error {
 }
 
 func (t *trial) measureRestores(ctx context.Context) error {
-	want, err := t.source.contentHash(ctx)
+	wantHash, err := t.source.contentHash(ctx)
 	if err = errors.Join(err, t.stopBackup()); err != nil {
 		return err
 	}
@@ -39,9 +39,9 @@ func (t *trial) measureRestores(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	exported := t.Path("exported.db")
-	defer os.Remove(exported)
-	result, err := backup.Export(ctx, restore.Request{}, exported)
+	snapshotFile := t.Path("exported.db")
+	defer os.Remove(snapshotFile)
+	result, err := backup.Export(ctx, restore.Request{}, snapshotFile)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (t *trial) measureRestores(ctx context.Context) error {
 	}
 	t.sizeRatio = float64(result.SizeBytes) / float64(live)
 	for range t.options.rounds {
-		if err := t.restoreBothWays(ctx, exported, want); err != nil {
+		if err := t.restoreBothWays(ctx, snapshotFile, wantHash); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (t *trial) measureRestores(ctx context.Context) error {
 }
 
 // restoreBothWays times a restore with etcdutl and one with the agent, and checks the agent's result against a hash.
-func (t *trial) restoreBothWays(ctx context.Context, exported, want string) error {
+func (t *trial) restoreBothWays(ctx context.Context, snapshotFile, wantHash string) error {
 	dir := t.Path("restored")
 	defer os.RemoveAll(dir)
 	self, err := os.Executable()
@@ -67,7 +67,7 @@ func (t *trial) restoreBothWays(ctx context.Context, exported, want string) erro
 		return err
 	}
 	syscall.Sync() // Flush earlier writes, so that neither restore has to wait for them.
-	seconds, err := timeCommand(ctx, self, etcdutlCommand, exported, filepath.Join(dir, "etcdutl"))
+	seconds, err := timeCommand(ctx, self, etcdutlCommand, snapshotFile, filepath.Join(dir, "etcdutl"))
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (t *trial) restoreBothWays(ctx context.Context, exported, want string) erro
 	}
 	defer restored.stop()
 	got, err := restored.contentHash(ctx)
-	if err == nil && got != want {
+	if err == nil && got != wantHash {
 		t.mismatches++
 	}
 	return err

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// objectBytes lets three values share two pages of the database, which wastes little space.
+	// objectBytes is the size of a value. Three of them fill two 4 KiB pages of etcd's database almost exactly.
 	objectBytes = 2600
 	smallBytes  = 512
 	writers     = 16
 )
 
-// value returns data that compresses to about a quarter, as Kubernetes objects do: a third is random, the rest repeats.
+// compressibleValue returns data that compresses to about a quarter, like Kubernetes objects. A third of it is random.
 func value(size int) string {
 	var b strings.Builder
 	for b.Len() < size {

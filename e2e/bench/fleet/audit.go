@@ -53,18 +53,18 @@ func (r *request) verbAndResource() string {
 
 // countRequests counts the requests of a period by verb and resource.
 func countRequests(all []request, from, until time.Time) map[string]int {
-	n := map[string]int{}
+	counts := map[string]int{}
 	for i := range all {
 		if r := &all[i]; r.Verb != "watch" && !r.RequestReceivedTimestamp.Before(from) && r.RequestReceivedTimestamp.Before(until) {
-			n[r.verbAndResource()]++
+			counts[r.verbAndResource()]++
 		}
 	}
-	return n
+	return counts
 }
 
 // countUnpaginatedLists counts unpaginated lists by resource. It skips relists from a resource version, which client-go's reflector
 // sends without a limit so that the watch cache serves them. The metrics API has no pagination, and is counted separately.
-func countUnpaginatedLists(all []request) (lists map[string]int, usage int) {
+func countUnpaginatedLists(all []request) (lists map[string]int, metricsAPILists int) {
 	lists = map[string]int{}
 	for i := range all {
 		r := &all[i]
@@ -72,7 +72,7 @@ func countUnpaginatedLists(all []request) (lists map[string]int, usage int) {
 			continue
 		}
 		if r.ObjectRef.APIGroup == usageGroup {
-			usage++
+			metricsAPILists++
 			continue
 		}
 		uri, err := url.ParseRequestURI(r.RequestURI)
@@ -84,7 +84,7 @@ func countUnpaginatedLists(all []request) (lists map[string]int, usage int) {
 			lists[r.verbAndResource()]++
 		}
 	}
-	return lists, usage
+	return lists, metricsAPILists
 }
 
 const usageGroup = "metrics.k8s.io"

@@ -55,21 +55,21 @@ const (
 // serveTenants serves the scaler's probes and scrapes until the context ends. It uses a random loopback address, because
 // the ports are fixed.
 func (p *metaCluster) serveTenants(ctx context.Context) (endpoints, error) {
-	o := endpoints{PodIP: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
+	access := endpoints{PodIP: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
 	s, err := p.recordMetrics(ctx)
 	if err != nil {
-		return o, err
+		return access, err
 	}
 	clientPair, err := s.ca.Issue(pki.Request{CommonName: "cluster-scaler", Client: true, Validity: 24 * time.Hour}, time.Now())
 	if err != nil {
-		return o, err
+		return access, err
 	}
-	o.Scrapes = newTLSData(clientPair.Cert, clientPair.Key, s.ca.Cert)
-	err = errors.Join(s.start(ctx, o.PodIP), p.allowProbes(ctx, &o))
-	return o, err
+	access.Scrapes = newTLSData(clientPair.Cert, clientPair.Key, s.ca.Cert)
+	err = errors.Join(s.start(ctx, access.PodIP), p.allowProbes(ctx, &access))
+	return access, err
 }
 
-// recordMetrics scrapes the benchmark's control plane.
+// captureMetrics scrapes the benchmark's control plane once, to replay the responses as those of every tenant.
 func (p *metaCluster) recordMetrics(ctx context.Context) (*componentMetrics, error) {
 	ca, err := pki.NewAuthority("tenants", time.Now(), 24*time.Hour)
 	if err != nil {
@@ -81,10 +81,10 @@ func (p *metaCluster) recordMetrics(ctx context.Context) (*componentMetrics, err
 }
 
 func (s *componentMetrics) start(ctx context.Context, address string) error {
-	callers := x509.NewCertPool()
-	callers.AppendCertsFromPEM(s.ca.Cert)
+	clientCAs := x509.NewCertPool()
+	clientCAs.AppendCertsFromPEM(s.ca.Cert)
 	secure, err := tls.Listen("tcp", net.JoinHostPort(address, strconv.Itoa(apiServerPort)), &tls.Config{
-		MinVersion: tls.VersionTLS12, ClientCAs: callers, ClientAuth: tls.RequireAndVerifyClientCert, GetCertificate: s.certificate,
+		MinVersion: tls.VersionTLS12, ClientCAs: clientCAs, ClientAuth: tls.RequireAndVerifyClientCert, GetCertificate: s.certificate,
 	})
 	if err != nil {
 		return err
@@ -116,18 +116,18 @@ func (s *componentMetrics) certificate(hello *tls.ClientHelloInfo) (*tls.Certifi
 	if err != nil {
 		return nil, err
 	}
-	one, err := tls.X509KeyPair(pair.Cert, pair.Key)
-	return &one, err
+	cert, err := tls.X509KeyPair(pair.Cert, pair.Key)
+	return &cert, err
 }
 
 // allowProbes gives the prober the RBAC that the master-operator gives it in each tenant.
-func (p *metaCluster) allowProbes(ctx context.Context, o *endpoints) error {
-	at, err := url.Parse(p.Env.Config.Host)
+func (p *metaCluster) allowProbes(ctx context.Context, access *endpoints) error {
+	serverURL, err := url.Parse(p.Env.Config.Host)
 	if err != nil {
 		return err
 	}
-	o.Host = at.Hostname()
-	o.Port, err = strconv.Atoi(at.Port())
+	access.Host = serverURL.Hostname()
+	access.Port, err = strconv.Atoi(serverURL.Port())
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (p *metaCluster) allowProbes(ctx context.Context, o *endpoints) error {
 		return err
 	}
 	c := prober.Config()
-	o.Probes = newTLSData(c.CertData, c.KeyData, c.CAData)
+	access.Probes = newTLSData(c.CertData, c.KeyData, c.CAData)
 	metadata := "{namespace: " + v1alpha1.ProbesNamespace + ", name: probes}"
 	return errors.Join(
 		p.CreateManifests(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+v1alpha1.ProbesNamespace+"}"),

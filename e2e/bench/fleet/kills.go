@@ -33,21 +33,21 @@ type killTracker struct {
 	log       io.Writer            // a timeline, for debugging
 }
 
-// kills simulates OOM kills in different tenants at random times, while a policy change every sweepTime makes the
+// simulateOOMKills OOM-kills different tenants at random times, while a policy change every sweepTime makes the
 // scaler reconcile all tenants (a sweep). It returns the seconds from each kill until the new size was written.
 func (r *run) kills(ctx context.Context, count int, sweepTime time.Duration) ([]float64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	k := &killTracker{killed: map[string]time.Time{}, log: io.Discard}
+	tracker := &killTracker{killed: map[string]time.Time{}, log: io.Discard}
 	if r.opts.keep != "" {
 		log, err := os.Create(filepath.Join(r.opts.keep, fmt.Sprintf("kills-%d.log", r.tenants)))
 		if err != nil {
 			return nil, err
 		}
 		defer func() { _ = log.Close() }()
-		k.log = log
+		tracker.log = log
 	}
-	if err := k.watch(ctx, r.metaCluster); err != nil {
+	if err := tracker.watch(ctx, r.metaCluster); err != nil {
 		return nil, err
 	}
 	victims := rand.New(rand.NewPCG(1, 2)).Perm(r.tenants)
@@ -62,7 +62,7 @@ func (r *run) kills(ctx context.Context, count int, sweepTime time.Duration) ([]
 				errs <- err
 				return
 			}
-			errs <- k.killOne(ctx, r.metaCluster, i)
+			errs <- tracker.killOne(ctx, r.metaCluster, i)
 		}()
 	}
 	sweeps := time.NewTicker(max(sweepTime, time.Second))
@@ -81,7 +81,7 @@ func (r *run) kills(ctx context.Context, count int, sweepTime time.Duration) ([]
 			}
 		}
 	}
-	return k.awaitResizes(ctx)
+	return tracker.awaitResizes(ctx)
 }
 
 // killOne writes the pod status that a kubelet reports after an OOM kill and a restart.

@@ -132,7 +132,7 @@ const loadTimeout = 5 * time.Minute
 // awaitLoaded waits until the API server lists all copies, which shows that they can be decoded.
 func (p *metaCluster) awaitLoaded(ctx context.Context, tenants int) error {
 	deadline := time.Now().Add(loadTimeout)
-	for _, one := range []struct {
+	for _, kind := range []struct {
 		list client.ObjectList
 		want int
 	}{
@@ -140,15 +140,15 @@ func (p *metaCluster) awaitLoaded(ctx context.Context, tenants int) error {
 		{&v1alpha1.WorkloadProfileList{}, tenants * len(components)}, {&appsv1.DeploymentList{}, tenants * (len(components) - 1)},
 	} {
 		for {
-			n, err := p.count(ctx, one.list)
+			n, err := p.count(ctx, kind.list)
 			if err != nil && !apierrors.IsTimeout(err) { // A timeout means that the watch cache is still catching up.
 				return err
 			}
-			if n == one.want {
+			if n == kind.want {
 				break
 			}
 			if time.Now().After(deadline) {
-				return fmt.Errorf("the API server has %d objects in a %T, want %d", n, one.list, one.want)
+				return fmt.Errorf("the API server has %d objects in a %T, want %d", n, kind.list, kind.want)
 			}
 			if err := sleep.For(ctx, time.Second); err != nil {
 				return err

@@ -40,18 +40,18 @@ func measure(ctx context.Context, o options) error {
 	}
 	rows := rowsOfSkippedSizes(earlier, o.sizes)
 	for _, tenants := range o.sizes {
-		f, err := measureOne(ctx, o, filepath.Join(folder, "cluster-scaler"), tenants)
+		result, err := measureOne(ctx, o, filepath.Join(folder, "cluster-scaler"), tenants)
 		if err != nil {
 			return fmt.Errorf("%d tenants: %w", tenants, err)
 		}
-		rows = append(rows, f.rows()...)
+		rows = append(rows, result.rows()...)
 	}
-	all := sizesOf(rows)
-	rows = append(rows, extrapolateLimits(all)...)
+	bySize := sizesOf(rows)
+	rows = append(rows, extrapolateLimits(bySize)...)
 	if err := bench.Write(os.Stdout, o.out, "fleet", rows); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(drawChart(all)), 0o644)
+	return os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(drawChart(bySize)), 0o644)
 }
 
 // sizeSuffix returns the suffix of a fleet size in metric names.
@@ -148,13 +148,13 @@ func extrapolateLimits(all []sizeValues) (rows []bench.Row) {
 	if len(all) < 2 {
 		return nil
 	}
-	a, b := &all[len(all)-2], &all[len(all)-1]
+	smaller, larger := &all[len(all)-2], &all[len(all)-1]
 	for i, target := range targetMetrics {
-		slope := (b.values[i] - a.values[i]) / float64(b.tenants-a.tenants)
+		slope := (larger.values[i] - smaller.values[i]) / float64(larger.tenants-smaller.tenants)
 		row := bench.Row{Metric: "tenants_until_" + target.name, Aim: "-", How: "it does not grow with the number of tenants"}
 		if slope > 0 {
-			how := fmt.Sprintf("extrapolated from %d and %d tenants: where it would be %g", a.tenants, b.tenants, target.limit)
-			row = bench.Plain(row.Metric, "", float64(b.tenants)+(target.limit-b.values[i])/slope, how)
+			how := fmt.Sprintf("extrapolated from %d and %d tenants: where it would be %g", smaller.tenants, larger.tenants, target.limit)
+			row = bench.Plain(row.Metric, "", float64(larger.tenants)+(target.limit-larger.values[i])/slope, how)
 		}
 		rows = append(rows, row)
 	}

@@ -60,7 +60,7 @@ func appendPodMetrics(into []byte, i int, c *tenantComponent) []byte {
 		int64(noise*used(c, "cpu")*1e9), int64(noise*used(c, "memory")/1024))
 }
 
-func used(c *tenantComponent, of string) float64 {
-	q := resource.MustParse(c.Uses[of])
+func used(c *tenantComponent, resourceName string) float64 {
+	q := resource.MustParse(c.Uses[resourceName])
 	return q.AsApproximateFloat64()
 }

@@ -42,13 +42,13 @@ func (p *metaCluster) install(ctx context.Context) error {
 		return err
 	}
 	off := map[string]any{"enabled": false}
-	made, err := charts.Render(charts.Metapilot, "metapilot-system", component.DefaultVersion, map[string]any{
+	manifests, err := charts.Render(charts.Metapilot, "metapilot-system", component.DefaultVersion, map[string]any{
 		"masterOperator": off, "workloadRecommender": off, "clusterScaler": map[string]any{"image": "none"},
 	})
 	if err != nil {
 		return err
 	}
-	for document := range strings.SplitSeq(made, "---\n") {
+	for document := range strings.SplitSeq(manifests, "---\n") {
 		if strings.Contains(document, "apiVersion: rbac.authorization.k8s.io/v1\n") {
 			if err := p.CreateManifests(ctx, document); err != nil {
 				return fmt.Errorf("creating the scaler's RBAC: %w", err)

@@ -118,11 +118,11 @@ func (r *run) awaitFirstSweep(ctx context.Context) error {
 // Secrets, so it has less to do.
 func (r *run) awaitProbes(ctx context.Context) error {
 	for deadline := time.Now().Add(fleetTimeout); time.Now().Before(deadline); {
-		unknown, err := r.scaler.metric(ctx, "metapilot_scaler_probe_unknown")
+		unprobed, err := r.scaler.metric(ctx, "metapilot_scaler_probe_unknown")
 		if err != nil {
 			return err
 		}
-		if unknown == 0 {
+		if unprobed == 0 {
 			return sleep.For(ctx, r.opts.settle)
 		}
 		if err := sleep.For(ctx, 5*time.Second); err != nil {
@@ -141,13 +141,13 @@ const idleRate = 250
 // awaitSweep waits until the reconcile count has grown by the number of tenants, the workqueue is empty, and the rate has
 // dropped. The count alone is not enough, because some tenants are reconciled twice.
 func (r *run) awaitSweep(ctx context.Context, before float64) (time.Time, error) {
-	last := before
+	lastCount := before
 	for deadline := time.Now().Add(fleetTimeout); time.Now().Before(deadline); {
-		n, waiting, err := r.scaler.reconciles(ctx)
-		if err == nil && waiting == 0 && n >= before+float64(r.tenants) && n < last+idleRate {
+		count, queueDepth, err := r.scaler.reconciles(ctx)
+		if err == nil && queueDepth == 0 && count >= before+float64(r.tenants) && count < lastCount+idleRate {
 			return time.Now(), nil
 		}
-		last = n
+		lastCount = count
 		if err := sleep.For(ctx, time.Second); err != nil { // Each scrape makes the scaler read all ClusterScalers.
 			return time.Time{}, err
 		}
@@ -158,7 +158,7 @@ func (r *run) awaitSweep(ctx context.Context, before float64) (time.Time, error)
 	return time.Time{}, fmt.Errorf("not all of %d tenants were reconciled within %s", r.tenants, fleetTimeout)
 }
 
-// sweep measures the time from a policy change until every tenant is reconciled.
+// measureSweeps measures the time from a policy change until every tenant is reconciled.
 func (r *run) sweep(ctx context.Context) error {
 	for i := range sweepCount {
 		before, _, err := r.scaler.reconciles(ctx)
@@ -180,16 +180,16 @@ func (r *run) sweep(ctx context.Context) error {
 }
 
 // touchPolicy makes the scaler reconcile all tenants, by a change to the ScalingPolicy that affects no decision.
-func (p *metaCluster) touchPolicy(ctx context.Context, to int) error {
+func (p *metaCluster) touchPolicy(ctx context.Context, priority int) error {
 	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
 	_, err := controllerutil.CreateOrPatch(ctx, p.Client, policy, func() error {
-		policy.Spec.Priority = int32(to)
+		policy.Spec.Priority = int32(priority)
 		return nil
 	})
 	return err
 }
 
-// scrapeInterval is a typical one of Prometheus.
+// scrapeInterval is how often the scaler's /metrics is read, as a typical Prometheus would.
 const scrapeInterval = 30 * time.Second
 
 // measureIdle measures the scaler while only usage and profiles change.
@@ -198,36 +198,36 @@ func (r *run) measureIdle(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	now := before
-	for until := before.At.Add(r.opts.rest); now.At.Before(until); {
+	current := before
+	for until := before.At.Add(r.opts.rest); current.At.Before(until); {
 		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
-		last := now.At
-		if now, err = r.scaler.Usage(); err != nil {
+		last := current.At
+		if current, err = r.scaler.Usage(); err != nil {
 			return err
 		}
-		r.result.rss = max(r.result.rss, now.RSSMiB)
-		if last.Sub(before.At)/scrapeInterval != now.At.Sub(before.At)/scrapeInterval {
+		r.result.rss = max(r.result.rss, current.RSSMiB)
+		if last.Sub(before.At)/scrapeInterval != current.At.Sub(before.At)/scrapeInterval {
 			r.result.scrapes, err = r.scaler.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`)
 			if err != nil {
 				return err
 			}
 		}
 	}
-	lasted := now.At.Sub(before.At)
-	r.result.peak, r.result.idleDuration = now.PeakMiB, lasted
-	r.result.cores = (now.CPUSeconds - before.CPUSeconds) / lasted.Seconds()
+	elapsed := current.At.Sub(before.At)
+	r.result.peak, r.result.idleDuration = current.PeakMiB, elapsed
+	r.result.cores = (current.CPUSeconds - before.CPUSeconds) / elapsed.Seconds()
 	all, err := r.requests()
 	if err != nil {
 		return err
 	}
 	r.result.idleRequests = map[string]float64{}
-	for what, n := range countRequests(all, before.At, now.At) {
-		r.result.idleRequests[what] = float64(n) / lasted.Seconds()
+	for what, n := range countRequests(all, before.At, current.At) {
+		r.result.idleRequests[what] = float64(n) / elapsed.Seconds()
 	}
 	fmt.Printf("%d tenants: idle at %.0f MiB (peak %.0f), %.3f cores, %.0f scrapes, requests per second: %v\n",
-		r.tenants, r.result.rss, now.PeakMiB, r.result.cores, r.result.scrapes, r.result.idleRequests)
+		r.tenants, r.result.rss, current.PeakMiB, r.result.cores, r.result.scrapes, r.result.idleRequests)
 	if r.opts.keep != "" {
 		return process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/rest-%d", r.opts.keep, r.tenants))
 	}

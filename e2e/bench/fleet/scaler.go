@@ -74,12 +74,12 @@ func sumOf(raw []byte, name string, labels ...string) (sum float64, err error) {
 const scalerController = `controller="clusterscaler"`
 
 // reconciles returns the number of finished reconciles, and the depth of the workqueue.
-func (s *scaler) reconciles(ctx context.Context) (ended, waiting float64, err error) {
+func (s *scaler) reconciles(ctx context.Context) (finished, queueDepth float64, err error) {
 	raw, err := process.Get(ctx, http.DefaultClient, "http://"+s.metrics+"/metrics")
 	if err != nil {
 		return 0, 0, err
 	}
-	ended, err = sumOf(raw, "controller_runtime_reconcile_total", scalerController)
-	waiting, depthErr := sumOf(raw, "workqueue_depth", scalerController)
-	return ended, waiting, errors.Join(err, depthErr)
+	finished, err = sumOf(raw, "controller_runtime_reconcile_total", scalerController)
+	queueDepth, depthErr := sumOf(raw, "workqueue_depth", scalerController)
+	return finished, queueDepth, errors.Join(err, depthErr)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/metapilot/metapilot/kvass/assign"
 )
 
-// components are the relative series counts of kube-apiserver, kube-state-metrics, etcd, kube-controller-manager and
-// kube-scheduler.
+// componentWeights are the relative series counts of kube-apiserver, kube-state-metrics, etcd, kube-controller-manager
+// and kube-scheduler.
 var components = [...]float64{15, 10, 3, 2, 1.3}
 
 // randomTargets returns a scrape target for each component of each tenant. Their log-normal sizes add up to series.
@@ -35,11 +35,11 @@ func randomTargets(seed uint64, tenants int, series float64) []assign.Target {
 	return all
 }
 
-// fleetOf returns the planner's input for equal shards. before has the current shard of each target, or is nil.
+// plannerInput returns the planner's input for equal shards. before has the current shard of each target, or is nil.
 func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
 	f := &assign.Fleet{Now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), Targets: append([]assign.Target(nil), targets...)}
 	for i := range f.Targets {
-		f.Targets[i].On = assign.None
+		f.Targets[i].On = assign.None // On is the target's current shard.
 		if before != nil {
 			f.Targets[i].On = before[i]
 		}

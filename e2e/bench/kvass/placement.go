@@ -18,19 +18,19 @@ const (
 	comparedShards = 140 // number of shards; leaves 10% headroom on average
 )
 
-// placement compares how kvass's planner and other strategies assign scrape targets to Prometheus shards.
+// comparePlacement compares how kvass's planner and other strategies assign scrape targets to Prometheus shards.
 func placement(out string, seed uint64) ([]bench.Row, error) {
 	full, churn := planTimes(seed)
-	fleet := randomTargets(seed, tenants, totalSeries)
+	targets := randomTargets(seed, tenants, totalSeries)
 	extraShards, maxOverMean, movedOnScaleOut, loads := results{}, results{}, results{}, [len(strategies)][]float64{}
 	for i, strategy := range strategies {
-		extraShards[i] = 100 * float64(strategy.shardsNeeded(fleet)-minShards) / minShards
-		shardOf := strategy.place(fleet, nil, comparedShards)
-		loads[i] = loadsOf(fleet, shardOf, comparedShards)
+		extraShards[i] = 100 * float64(strategy.shardsNeeded(targets)-minShards) / minShards
+		shardOf := strategy.place(targets, nil, comparedShards)
+		loads[i] = loadsOf(targets, shardOf, comparedShards)
 		maxOverMean[i] = slices.Max(loads[i]) * seriesPerShard * comparedShards / totalSeries
-		movedOnScaleOut[i] = movedPercent(fleet, shardOf, strategy.place(fleet, shardOf, comparedShards+1))
+		movedOnScaleOut[i] = movedPercent(targets, shardOf, strategy.place(targets, shardOf, comparedShards+1))
 	}
-	moved, addedCapacity := measureGrowthMoves(fleet)
+	moved, addedCapacity := measureGrowthMoves(targets)
 	return []bench.Row{
 		bench.AtMost("kvass_plan_full_ms", "ms", full, 150, "100,000 targets on 200 shards from nothing; CPU time of the process, median of 9"),
 		bench.AtMost("kvass_plan_churn_ms", "ms", churn, 10, "the same when 1 % of the targets are new; CPU time of the process, median of 25"),
@@ -78,9 +78,9 @@ func planTimes(seed uint64) (full, churn float64) {
 
 // measureGrowthMoves lets all targets on full shards grow by 2%. It returns the moved series and the added capacity, in
 // percent of all series.
-func measureGrowthMoves(fleet []assign.Target) (moved, addedCapacity float64) {
-	before, shards := converge(fleet, nil, 1, assign.Defaults())
-	larger := slices.Clone(fleet)
+func measureGrowthMoves(targets []assign.Target) (moved, addedCapacity float64) {
+	before, shards := converge(targets, nil, 1, assign.Defaults())
+	larger := slices.Clone(targets)
 	for i := range larger {
 		larger[i].Load.Series *= 1.02
 	}
@@ -90,18 +90,18 @@ func measureGrowthMoves(fleet []assign.Target) (moved, addedCapacity float64) {
 }
 
 // loadsOf returns each shard's series as a fraction of its capacity.
-func loadsOf(fleet []assign.Target, shardOf []int, shards int) []float64 {
+func loadsOf(targets []assign.Target, shardOf []int, shards int) []float64 {
 	loads := make([]float64, shards)
 	for i, shard := range shardOf {
-		loads[shard] += fleet[i].Load.Series / seriesPerShard
+		loads[shard] += targets[i].Load.Series / seriesPerShard
 	}
 	return loads
 }
 
 // movedPercent returns the percentage of series that changed their shard.
-func movedPercent(fleet []assign.Target, before, after []int) float64 {
+func movedPercent(targets []assign.Target, before, after []int) float64 {
 	moved, total := 0.0, 0.0
-	for i, t := range fleet {
+	for i, t := range targets {
 		total += t.Load.Series
 		if before[i] != after[i] {
 			moved += t.Load.Series

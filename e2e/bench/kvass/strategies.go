@@ -16,7 +16,7 @@ import (
 type strategy struct {
 	name string
 	// place returns the shard of each target. before is the previous assignment, or nil.
-	place func(fleet []assign.Target, before []int, shards int) []int
+	place func(targets []assign.Target, before []int, shards int) []int
 }
 
 var strategies = [...]strategy{
@@ -30,29 +30,29 @@ var strategies = [...]strategy{
 const maxShards = 4 * minShards
 
 // shardsNeeded returns the fewest shards with which none is over capacity, up to maxShards.
-func (s *strategy) shardsNeeded(fleet []assign.Target) int {
+func (s *strategy) shardsNeeded(targets []assign.Target) int {
 	if s.name == "ours" {
-		_, n := converge(fleet, nil, 1, assign.Defaults())
+		_, n := converge(targets, nil, 1, assign.Defaults())
 		return n
 	}
 	n := minShards
-	for n < maxShards && slices.Max(loadsOf(fleet, s.place(fleet, nil, n), n)) > 1 {
+	for n < maxShards && slices.Max(loadsOf(targets, s.place(targets, nil, n), n)) > 1 {
 		n++
 	}
 	return n
 }
 
-func placeWithPlanner(fleet []assign.Target, before []int, shards int) []int {
+func placeWithPlanner(targets []assign.Target, before []int, shards int) []int {
 	p := assign.Defaults()
 	p.Min, p.Max = shards, shards
-	shardOf, _ := converge(fleet, before, shards, p)
+	shardOf, _ := converge(targets, before, shards, p)
 	return shardOf
 }
 
 // converge runs the planner every ten virtual seconds, as the coordinator does, until nothing has changed for five
 // minutes. It returns the shard of each target, and the number of shards.
-func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) (shardOf []int, n int) {
-	f := fleetOf(fleet, before, shards)
+func converge(targets []assign.Target, before []int, shards int, p assign.Policy) (shardOf []int, n int) {
+	f := fleetOf(targets, before, shards)
 	for unchangedRuns := 0; unchangedRuns < 30; unchangedRuns++ {
 		plan := assign.Decide(f, &p)
 		for _, m := range plan.Moves {
@@ -66,7 +66,7 @@ func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) 
 		for len(f.Shards) < plan.Shards {
 			f.Shards, unchangedRuns = append(f.Shards, f.Shards[0]), 0
 		}
-		shardOf, f.Spare, f.Now = plan.On, plan.Spare, f.Now.Add(10*time.Second)
+		shardOf, f.Spare, f.Now = plan.On, plan.Spare, f.Now.Add(10*time.Second) // Spare is the scale-down timer.
 	}
 	return shardOf, len(f.Shards)
 }
@@ -80,10 +80,10 @@ func hash(text string) uint64 {
 }
 
 // hashMod shards targets as Prometheus's hashmod relabelling does, which prometheus-operator uses.
-func hashMod(fleet []assign.Target, _ []int, shards int) []int {
-	shardOf := make([]int, len(fleet))
-	for i := range fleet {
-		shardOf[i] = int(hash(address(&fleet[i])) % uint64(shards))
+func hashMod(targets []assign.Target, _ []int, shards int) []int {
+	shardOf := make([]int, len(targets))
+	for i := range targets {
+		shardOf[i] = int(hash(address(&targets[i])) % uint64(shards))
 	}
 	return shardOf
 }
@@ -109,11 +109,11 @@ var ring = sync.OnceValue(func() []token {
 })
 
 // hashRing shards targets by consistent hashing.
-func hashRing(fleet []assign.Target, _ []int, shards int) []int {
+func hashRing(targets []assign.Target, _ []int, shards int) []int {
 	members := slices.DeleteFunc(slices.Clone(ring()), func(t token) bool { return t.shard >= shards })
-	shardOf := make([]int, len(fleet))
-	for i := range fleet {
-		next, _ := slices.BinarySearchFunc(members, hash(address(&fleet[i])), func(t token, at uint64) int { return cmp.Compare(t.at, at) })
+	shardOf := make([]int, len(targets))
+	for i := range targets {
+		next, _ := slices.BinarySearchFunc(members, hash(address(&targets[i])), func(t token, at uint64) int { return cmp.Compare(t.at, at) })
 		shardOf[i] = members[next%len(members)].shard
 	}
 	return shardOf
@@ -121,16 +121,16 @@ func hashRing(fleet []assign.Target, _ []int, shards int) []int {
 
 // leastCount gives each new target to the shard with the fewest, and moves none, like the least-weighted strategy of
 // OpenTelemetry's target allocator. Targets arrive in random order.
-func leastCount(fleet []assign.Target, before []int, shards int) []int {
+func leastCount(targets []assign.Target, before []int, shards int) []int {
 	if before != nil {
 		return before
 	}
-	order := make([]int, len(fleet))
+	order := make([]int, len(targets))
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(hash(address(&fleet[a])), hash(address(&fleet[b]))) })
-	shardOf := make([]int, len(fleet))
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(hash(address(&targets[a])), hash(address(&targets[b]))) })
+	shardOf := make([]int, len(targets))
 	for n, i := range order {
 		shardOf[i] = n % shards
 	}

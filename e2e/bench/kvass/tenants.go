@@ -33,7 +33,7 @@ type installation struct {
 	process.Group
 	meta        *metaCluster
 	coordinator string
-	othersFull  atomic.Bool
+	othersFull  atomic.Bool // makes the simulated shards report that they are full
 }
 
 // fleetCost is the resource usage of an installation with one fleet size.
@@ -172,10 +172,10 @@ func (in *installation) measureGrowth(cost *fleetCost) error {
 		return err
 	}
 	for name, after := range cost.final {
-		atRest := idle[name].CPUSeconds - cost.started[name].CPUSeconds
-		each := (after.CPUSeconds - idle[name].CPUSeconds - atRest) / addedTenants
-		fmt.Printf("%s: %.2f CPU s a minute at rest, %.2f for a new tenant, peak %.0f MiB\n", name, atRest, each, after.PeakMiB)
-		cost.addSeconds += each
+		idleCPU := idle[name].CPUSeconds - cost.started[name].CPUSeconds
+		cpuPerTenant := (after.CPUSeconds - idle[name].CPUSeconds - idleCPU) / addedTenants
+		fmt.Printf("%s: %.2f CPU s a minute at rest, %.2f for a new tenant, peak %.0f MiB\n", name, idleCPU, cpuPerTenant, after.PeakMiB)
+		cost.addSeconds += cpuPerTenant
 	}
 	cost.idleCores = (idle["coordinator"].CPUSeconds - cost.started["coordinator"].CPUSeconds) / window.Seconds()
 	if added := in.shardFiles() - files; added != addedTenants {

@@ -86,15 +86,15 @@ func (a *options) run(cmd *cobra.Command, o *cli.Options, c client.Client, key c
 	if a.exportDir != "" {
 		read = a.readExport
 	}
-	s := &source{key: key, scratchDir: scratch, progress: cli.Progress(cmd)}
-	if err := read(ctx, s); err != nil {
+	src := &source{key: key, scratchDir: scratch, progress: cli.Progress(cmd)}
+	if err := read(ctx, src); err != nil {
 		return cli.Result{}, fmt.Errorf("%w; nothing was created", err)
 	}
 	dial, err := o.PortForward()
 	if err != nil {
 		return cli.Result{}, err
 	}
-	target := &installer{source: s, client: c, dial: dial}
+	target := &installer{source: src, client: c, dial: dial}
 	tc, err := target.create(ctx, a.dryRun)
 	if err == nil && !a.dryRun {
 		tc, err = target.restoreAll(ctx, tc)
@@ -102,7 +102,7 @@ func (a *options) run(cmd *cobra.Command, o *cli.Options, c client.Client, key c
 	if err != nil {
 		return cli.Result{}, err
 	}
-	return cli.Result{Data: s.manifest.Object, Text: func(out *render.Text) { writeResult(out, s, tc, a.dryRun) }}, nil
+	return cli.Result{Data: src.manifest.Object, Text: func(out *render.Text) { writeResult(out, src, tc, a.dryRun) }}, nil
 }
 
 func writeResult(out *render.Text, s *source, tc *v1alpha1.TenantCluster, dryRun bool) {

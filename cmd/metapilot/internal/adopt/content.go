@@ -29,7 +29,7 @@ const (
 // revisionSize is the length of a revision key in etcd's bbolt database. The key of a tombstone is longer.
 const revisionSize = 17
 
-// content holds the parts of an etcd snapshot that the adoption needs.
+// snapshotContent holds the parts of an etcd snapshot that the adoption needs.
 type content struct {
 	// values maps each key that describes the cluster to its current, decrypted value.
 	values map[string][]byte

@@ -44,16 +44,16 @@ func (e *etcdSource) connect(ctx context.Context, pkiDir string) (*clientv3.Clie
 
 // save writes a snapshot of etcd to file. If watch is set, it then checks that the cluster is no longer being written:
 // it returns the first key that was written during or shortly after the snapshot, or "" if there is none.
-func (e *etcdSource) save(ctx context.Context, pkiDir, file string, watch bool) (written string, _ error) {
+func (e *etcdSource) save(ctx context.Context, pkiDir, file string, watch bool) (writtenKey string, _ error) {
 	etcd, err := e.connect(ctx, pkiDir)
 	if err != nil {
 		return "", err
 	}
 	defer etcd.Close()
-	bounded, cancel := context.WithTimeout(ctx, connectTimeout)
+	readCtx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	// After a linearizable read, the member has every acknowledged write.
-	current, err := etcd.Get(bounded, "health")
+	current, err := etcd.Get(readCtx, "health")
 	if err != nil {
 		return "", fmt.Errorf("etcd at %s does not answer, has no quorum or refuses the certificate: %w", e.endpoint, err)
 	}
@@ -82,13 +82,13 @@ func saveSnapshot(ctx context.Context, etcd *clientv3.Client, file string) error
 // firstWrite returns the first key written since the revision from, or "" if there is none within quietPeriod. It
 // ignores deletions, because Events expire even when no client is running.
 func firstWrite(ctx context.Context, etcd *clientv3.Client, from int64) (key string, _ error) {
-	quiet, cancel := context.WithTimeout(ctx, quietPeriod)
+	watchCtx, cancel := context.WithTimeout(ctx, quietPeriod)
 	defer cancel()
-	for response := range etcd.Watch(quiet, "/registry/", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFilterDelete()) {
+	for response := range etcd.Watch(watchCtx, "/registry/", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFilterDelete()) {
 		if len(response.Events) > 0 {
 			return string(response.Events[0].Kv.Key), nil
 		}
-		if err := response.Err(); err != nil && quiet.Err() == nil {
+		if err := response.Err(); err != nil && watchCtx.Err() == nil {
 			return "", fmt.Errorf("watching etcd for writes: %w", err)
 		}
 	}

@@ -159,7 +159,7 @@ func (e *exporter) saveEncryptionConfig(ctx context.Context) error {
 	return os.WriteFile(filepath.Join(e.dir, encryptionKey), secret.Data[ref.Key], 0o600)
 }
 
-func (e *exporter) awaitStopped(ctx context.Context) (waiting string, _ error) {
+func (e *exporter) awaitStopped(ctx context.Context) (waitReason string, _ error) {
 	var pods corev1.PodList
 	current := &v1alpha1.TenantCluster{}
 	if err := errors.Join(e.client.Get(ctx, e.key, current), e.client.List(ctx, &pods, client.InNamespace(e.tenant.Status.Namespace),
@@ -183,7 +183,7 @@ func (e *exporter) awaitStopped(ctx context.Context) (waiting string, _ error) {
 
 // saveEtcd saves a snapshot of the etcd that stores a resource. If that etcd is not ready, for example because the
 // tenant was already hibernated, it returns the reason to wait instead.
-func (e *exporter) saveEtcd(ctx context.Context, resource v1alpha1.DedicatedResource) (waiting string, _ error) {
+func (e *exporter) saveEtcd(ctx context.Context, resource v1alpha1.DedicatedResource) (waitReason string, _ error) {
 	ec, err := etcdops.GetCluster(ctx, e.client, client.ObjectKey{Namespace: e.key.Namespace, Name: e.tenant.ServingEtcdCluster(resource)})
 	if err != nil {
 		return "", err

@@ -36,7 +36,7 @@ func parseBundle(raw []byte) (bundle tenantbundle.Bundle, _ error) {
 func storedResources(bundle tenantbundle.Bundle) []v1alpha1.DedicatedResource {
 	resources := []v1alpha1.DedicatedResource{""}
 	for _, dedicated := range bundle.DedicatedEtcds {
-		if dedicated.Routed || dedicated.Moved {
+		if dedicated.Routed || dedicated.Moved { // This dedicated etcd holds the resource's data.
 			resources = append(resources, dedicated.Resource)
 		}
 	}

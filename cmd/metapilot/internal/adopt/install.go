@@ -95,10 +95,10 @@ func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client
 
 // checkResumable returns an error unless the existing tenant has no data yet, or only the data of this source.
 func (in *installer) checkResumable(ctx context.Context, tc *v1alpha1.TenantCluster) error {
-	exists := fmt.Errorf("TenantCluster %s exists, and is not an unfinished adoption of this source; choose another name", in.key)
-	identity, ca := tc.Spec.Identity, keyring.Digest(in.bundle.Secrets[tenantplan.CA][corev1.TLSCertKey])
-	if tc.Spec.InitialData != v1alpha1.InitialDataRestore || identity != nil && identity.Credentials[tenantplan.CA] != ca {
-		return exists
+	errNameTaken := fmt.Errorf("TenantCluster %s exists, and is not an unfinished adoption of this source; choose another name", in.key)
+	identity, caDigest := tc.Spec.Identity, keyring.Digest(in.bundle.Secrets[tenantplan.CA][corev1.TLSCertKey])
+	if tc.Spec.InitialData != v1alpha1.InitialDataRestore || identity != nil && identity.Credentials[tenantplan.CA] != caDigest {
+		return errNameTaken
 	}
 	if !tc.DeletionTimestamp.IsZero() {
 		return fmt.Errorf("TenantCluster %s is being deleted; wait until it is gone", in.key)
@@ -108,7 +108,7 @@ func (in *installer) checkResumable(ctx context.Context, tc *v1alpha1.TenantClus
 		return err
 	}
 	if ec.Status.Identity != nil && apierrors.IsNotFound(in.client.Get(ctx, restoreKey(ec), &v1alpha1.EtcdRestore{})) {
-		return exists
+		return errNameTaken
 	}
 	in.progress("Continuing with the existing TenantCluster, whose spec is left as it is.")
 	return nil
@@ -140,15 +140,15 @@ func (in *installer) restoreAll(ctx context.Context, tc *v1alpha1.TenantCluster)
 }
 
 // poll calls check until it returns an error or an empty reason to wait. Each new reason is passed to progress.
-func poll(ctx context.Context, progress func(string), check func() (waiting string, err error)) error {
+func poll(ctx context.Context, progress func(string), check func() (waitReason string, err error)) error {
 	last := ""
 	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(context.Context) (bool, error) {
-		waiting, err := check()
-		if waiting != "" && waiting != last {
-			last = waiting
-			progress(render.Sanitize(waiting))
+		waitReason, err := check()
+		if waitReason != "" && waitReason != last {
+			last = waitReason
+			progress(render.Sanitize(waitReason))
 		}
-		return waiting == "", err
+		return waitReason == "", err
 	})
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("stopped waiting (%s): %w", render.Sanitize(last), err)

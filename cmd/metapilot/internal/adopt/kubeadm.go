@@ -67,12 +67,12 @@ func (a *options) readSnapshot(ctx context.Context, s *source) error {
 	s.progress("Saving a snapshot of " + render.Sanitize(a.etcd.endpoint) + ".")
 	file := filepath.Join(s.scratchDir, "source.db")
 	defer os.Remove(file)
-	written, err := a.etcd.save(ctx, a.pkiDir, file, !a.dryRun && !a.allowRunning)
+	writtenKey, err := a.etcd.save(ctx, a.pkiDir, file, !a.dryRun && !a.allowRunning)
 	switch {
 	case err != nil:
 		return err
-	case written != "":
-		return fmt.Errorf("the source is still being written: %q has just changed; stop all of its API servers", written)
+	case writtenKey != "":
+		return fmt.Errorf("the source is still being written: %q has just changed; stop all of its API servers", writtenKey)
 	}
 	return s.addSnapshot(ctx, file, "")
 }

@@ -26,7 +26,7 @@ const (
 	encryptionPath = "/etc/kubernetes/encryption.yaml"
 	encryptionKey  = "encryption.yaml"
 
-	// The limits of preset S.
+	// The etcd quota and the node count that the default size preset (S) is meant for.
 	defaultQuotaBytes = 2 << 30
 	defaultNodes      = 100
 )
@@ -127,21 +127,21 @@ func (c *cluster) checkVersion(spec v1alpha1.TenantClusterSpec) error {
 	if spec.Version == "" {
 		return errors.New("the source has no ConfigMap kube-system/kubeadm-config; set spec.version and spec.network.podCIDRs with -f")
 	}
-	had, hadErr := utilversion.ParseGeneric(c.KubernetesVersion)
-	gets, getsErr := utilversion.ParseGeneric(spec.Version)
-	if hadErr == nil && getsErr == nil && had.Minor() != gets.Minor() {
+	sourceVersion, sourceErr := utilversion.ParseGeneric(c.KubernetesVersion)
+	specVersion, specErr := utilversion.ParseGeneric(spec.Version)
+	if sourceErr == nil && specErr == nil && sourceVersion.Minor() != specVersion.Minor() {
 		return fmt.Errorf("the source runs %s, so spec.version cannot be %s; upgrade the tenant afterwards", c.KubernetesVersion, spec.Version)
 	}
 	return nil
 }
 
 func (c *cluster) checkNetwork(spec v1alpha1.TenantClusterSpec) error {
-	had, gets := strings.Join(splitList(c.Networking.ServiceSubnet), ","), v1alpha1.JoinCIDRs(spec.Network.ServiceCIDRs)
-	if had != "" && had != gets {
-		return fmt.Errorf("the source's Services are in %s, so spec.network.serviceCIDRs cannot be %s", had, gets)
+	oldCIDRs, newCIDRs := strings.Join(splitList(c.Networking.ServiceSubnet), ","), v1alpha1.JoinCIDRs(spec.Network.ServiceCIDRs)
+	if oldCIDRs != "" && oldCIDRs != newCIDRs {
+		return fmt.Errorf("the source's Services are in %s, so spec.network.serviceCIDRs cannot be %s", oldCIDRs, newCIDRs)
 	}
-	if had := c.Networking.DNSDomain; had != "" && had != spec.Network.ClusterDomain {
-		return fmt.Errorf("the source's DNS domain is %s, so spec.network.clusterDomain cannot be %s", had, spec.Network.ClusterDomain)
+	if domain := c.Networking.DNSDomain; domain != "" && domain != spec.Network.ClusterDomain {
+		return fmt.Errorf("the source's DNS domain is %s, so spec.network.clusterDomain cannot be %s", domain, spec.Network.ClusterDomain)
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodeRanges)) {
 		for _, pods := range c.nodeRanges[node] {
@@ -161,30 +161,30 @@ func covers(outer, inner string) bool {
 }
 
 func (c *cluster) warnAboutEndpoint(s *source, spec v1alpha1.TenantClusterSpec) {
-	host, port := c.endpoint()
+	host, oldPort := c.endpoint()
 	if _, err := netip.ParseAddr(host); err == nil {
 		s.warn("nodes use the address %s, which has to move to the tenant; otherwise change their kubeconfigs.", host)
 	}
-	gets := map[v1alpha1.ExposeType]int32{v1alpha1.ExposeLoadBalancer: 6443, v1alpha1.ExposeTLSRoute: 443, v1alpha1.ExposeOpenShiftRoute: 443}[spec.Expose.Type]
+	newPort := map[v1alpha1.ExposeType]int32{v1alpha1.ExposeLoadBalancer: 6443, v1alpha1.ExposeTLSRoute: 443, v1alpha1.ExposeOpenShiftRoute: 443}[spec.Expose.Type]
 	if route := spec.Expose.Route; route != nil {
-		gets = cmp.Or(route.Port, gets)
+		newPort = cmp.Or(route.Port, newPort)
 	}
 	if e := spec.ControlPlaneEndpoint; e != nil {
-		gets = e.Port
+		newPort = e.Port
 	}
 	if host == "" {
 		s.warn("the source does not name its endpoint; set spec.expose.hostname with -f to the name that its nodes use.")
-	} else if fmt.Sprint(gets) != port {
-		s.warn("nodes use port %s, at which the tenant will not listen; change spec.expose with -f, or forward that port.", port)
+	} else if fmt.Sprint(newPort) != oldPort {
+		s.warn("nodes use port %s, at which the tenant will not listen; change spec.expose with -f, or forward that port.", oldPort)
 	}
 }
 
 // addFlags copies a component's copiedFlags to the manifest unless the user has set them, and warns about other flags.
-func (s *source) addFlags(field string, had, given extraArgs) error {
-	for _, arg := range had {
-		hasField := arg.Name == issuerFlag || arg.Name == encryptionFlag || arg.Name == nodeMaskFlag || arg.Name == nodeMaskFlag+"-ipv4"
+func (s *source) addFlags(field string, sourceArgs, userArgs extraArgs) error {
+	for _, arg := range sourceArgs {
+		handledElsewhere := arg.Name == issuerFlag || arg.Name == encryptionFlag || arg.Name == nodeMaskFlag || arg.Name == nodeMaskFlag+"-ipv4"
 		switch {
-		case hasField || len(given.values(arg.Name)) > 0:
+		case handledElsewhere || len(userArgs.values(arg.Name)) > 0:
 		case slices.Contains(copiedFlags, arg.Name):
 			if err := s.appendTo(field, "extraArgs", object{"name": arg.Name, "value": arg.Value}); err != nil {
 				return err

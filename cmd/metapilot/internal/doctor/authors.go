@@ -26,11 +26,11 @@ func (c *cluster) checkTenantPolicy(ctx context.Context) (Result, error) {
 	if operator == nil {
 		return skip("the master-operator is not installed"), err
 	}
-	bound, bindingsErr := c.activeBindings(ctx)
+	bindings, bindingsErr := c.activeBindings(ctx)
 	tenants, tenantsErr := c.tenants()
-	parts := []requirement{
-		{"enabled", bound.Has("tenants.metapilot.io")},
-		{"strict", bound.HasAll("tenantclusters.strict.metapilot.io", "status.strict.metapilot.io")},
+	required := []requirement{
+		{"enabled", bindings.Has("tenants.metapilot.io")},
+		{"strict", bindings.HasAll("tenantclusters.strict.metapilot.io", "status.strict.metapilot.io")},
 		{"requireSecretLabel", flagValue(operator, "require-secret-label") == "true"},
 	}
 	withHostnames := sets.New[string]()
@@ -40,10 +40,10 @@ func (c *cluster) checkTenantPolicy(ctx context.Context) (Result, error) {
 		}
 	}
 	for _, namespace := range sets.List(withHostnames) {
-		parts = append(parts, requirement{namespace + " in namespaces", bound.Has(namespace + ".hostnames.metapilot.io")})
+		required = append(required, requirement{namespace + " in namespaces", bindings.Has(namespace + ".hostnames.metapilot.io")})
 	}
 	err = errors.Join(bindingsErr, tenantsErr)
-	if gaps := missing(parts...); len(gaps) > 0 {
+	if gaps := missing(required...); len(gaps) > 0 {
 		return warn("tenants' authors can affect their neighbors: the chart's tenantPolicy lacks "+summarize(gaps, ", "),
 			"unless you trust every author, set these values (docs/operations/security.md)"), err
 	}
@@ -75,7 +75,7 @@ func (c *cluster) checkBackupIsolation(ctx context.Context) (Result, error) {
 		return skip("no EtcdBackup refers to a Secret"), err
 	}
 	var problems []string
-	firstUser := map[string]client.ObjectKey{}
+	firstSecretWith := map[string]client.ObjectKey{}
 	for _, key := range keys {
 		secret := &corev1.Secret{}
 		if err := c.client.Get(ctx, key, secret); err != nil {
@@ -86,9 +86,9 @@ func (c *cluster) checkBackupIsolation(ctx context.Context) (Result, error) {
 		}
 		for _, field := range []string{agentapi.AccessKeyIDFile, "recipient"} {
 			value := strings.TrimSpace(string(secret.Data[field]))
-			firstUser[value] = cmp.Or(firstUser[value], key)
-			if value != "" && firstUser[value].Namespace != key.Namespace {
-				problems = append(problems, fmt.Sprintf("Secrets %s and %s have the same %s", firstUser[value], key, field))
+			firstSecretWith[value] = cmp.Or(firstSecretWith[value], key)
+			if value != "" && firstSecretWith[value].Namespace != key.Namespace {
+				problems = append(problems, fmt.Sprintf("Secrets %s and %s have the same %s", firstSecretWith[value], key, field))
 			}
 		}
 	}

@@ -50,13 +50,13 @@ func (c *cluster) checkControllers(ctx context.Context) (Result, error) {
 		return c.notInstalled(ctx), nil
 	}
 	var healthy, problems []string
-	severity := warn
+	warnOrFail := warn
 	for i := range deployments {
 		d := &deployments[i]
 		wanted, available := ptr.Deref(d.Spec.Replicas, 1), d.Status.AvailableReplicas
 		state := fmt.Sprintf("%s %d/%d available", d.Name, available, wanted)
 		if available == 0 {
-			severity = fail
+			warnOrFail = fail
 		} else if available >= wanted && d.Status.UnavailableReplicas == 0 {
 			healthy = append(healthy, state)
 			continue
@@ -64,7 +64,7 @@ func (c *cluster) checkControllers(ctx context.Context) (Result, error) {
 		problems = append(problems, state+": "+c.unavailableReason(ctx, d))
 	}
 	if len(problems) > 0 {
-		return severity(strings.Join(problems, "; "),
+		return warnOrFail(strings.Join(problems, "; "),
 			"fix the cause; kubectl --namespace "+c.namespace+" describe deployments,pods and the pods' logs have details"), nil
 	}
 	return allControllersPresent(deployments, strings.Join(healthy, ", ")), nil

@@ -54,10 +54,10 @@ func neededRoles(scalers []v1alpha1.ClusterScaler) map[string]string {
 	for i := range scalers {
 		cs := &scalers[i]
 		for _, w := range cs.Spec.WorkloadComponents() {
-			hasOwner := func(c v1alpha1.ScaledComponent) bool { return c.Name == w.Name && c.Declared != nil }
+			templateIsReadOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == w.Name && c.Declared != nil }
 			switch {
 			case !mayResize(cs):
-			case !w.PodsOnly && !slices.ContainsFunc(cs.Status.Components, hasOwner):
+			case !w.PodsOnly && !slices.ContainsFunc(cs.Status.Components, templateIsReadOnly):
 				roles[cs.Namespace] = "cluster-scaler-workloads"
 			case roles[cs.Namespace] == "":
 				roles[cs.Namespace] = "cluster-scaler-pods"

@@ -121,7 +121,7 @@ func specGaps(spec *v1alpha1.TenantClusterSpec) []string {
 func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatures) (gaps []string) {
 	names := []string{t.ServingEtcdCluster("")}
 	for _, dedicated := range t.Status.DedicatedEtcds {
-		if dedicated.Routed || dedicated.Moved {
+		if dedicated.Routed || dedicated.Moved { // This dedicated etcd holds the resource's data.
 			names = append(names, t.ServingEtcdCluster(dedicated.Resource))
 		}
 	}

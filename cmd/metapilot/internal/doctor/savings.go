@@ -20,16 +20,16 @@ func (c *cluster) checkSavings(context.Context) (Result, error) {
 	for i := range scalers {
 		fleet.AddScaler(&scalers[i])
 	}
-	switch unused := fleet.Report(); {
+	switch missed := fleet.Report(); {
 	case len(scalers) == 0:
 		return skip("no tenant is autoscaled"), nil
-	case unused == nil:
+	case missed == nil:
 		return pass("no autoscaled tenant runs without scale-down and packing"), nil
-	case unused.Measured == 0:
-		return skip(unused.Message + "; " + unused.Remedy), nil
-	case unused.Nodes == nil || *unused.Nodes == 0:
-		return pass("%s; %s", unused.Message, unused.Remedy), nil
+	case missed.Measured == 0: // No tenant has enough usage history yet.
+		return skip(missed.Message + "; " + missed.Remedy), nil
+	case missed.Nodes == nil || *missed.Nodes == 0:
+		return pass("%s; %s", missed.Message, missed.Remedy), nil
 	default:
-		return warn(unused.Message, unused.Remedy), nil
+		return warn(missed.Message, missed.Remedy), nil
 	}
 }

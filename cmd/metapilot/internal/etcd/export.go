@@ -63,13 +63,13 @@ func (e *exportOptions) run(cmd *cobra.Command, o *cli.Options, args []string) (
 	if !e.list && (e.file == "" || e.file == "-") {
 		return cli.Result{}, fmt.Errorf("invalid --file %q: must be the path of a file", e.file)
 	}
-	secrets, err := os.MkdirTemp("", "metapilot-export-")
+	secretsDir, err := os.MkdirTemp("", "metapilot-export-")
 	if err != nil {
 		return cli.Result{}, err
 	}
-	defer os.RemoveAll(secrets)
+	defer os.RemoveAll(secretsDir)
 	request := restore.Request{Revision: e.point.revision, Time: at, AllowForeign: e.allowForeign, Progress: cli.Progress(cmd)}
-	backup, err := e.open(cmd, o, args, secrets, &request)
+	backup, err := e.open(cmd, o, args, secretsDir, &request)
 	if err != nil {
 		return cli.Result{}, err
 	}
@@ -87,7 +87,7 @@ func (e *exportOptions) run(cmd *cobra.Command, o *cli.Options, args []string) (
 
 // open locates the backup. For a named cluster it also makes the request accept only that cluster's data.
 func (e *exportOptions) open(
-	cmd *cobra.Command, o *cli.Options, args []string, secrets string, request *restore.Request,
+	cmd *cobra.Command, o *cli.Options, args []string, secretsDir string, request *restore.Request,
 ) (*restore.Backup, error) {
 	if len(args) == 0 {
 		if e.backup != "" || e.storage.Dir == "" && e.storage.Bucket == "" {
@@ -107,7 +107,7 @@ func (e *exportOptions) open(
 	if ec.Status.Identity != nil {
 		request.Owner = ec.Status.Identity.ID
 	}
-	storage, err := etcdops.Storage(cmd.Context(), c, eb, e.storage, secrets)
+	storage, err := etcdops.Storage(cmd.Context(), c, eb, e.storage, secretsDir)
 	if err != nil {
 		return nil, err
 	}

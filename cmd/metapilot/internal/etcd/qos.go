@@ -68,9 +68,9 @@ func editQoS(cmd *cobra.Command, o *cli.Options, cluster string, enable bool, ed
 
 // runQoSEdit completes a command with the arguments CLUSTER NAME, so that it calls edit and prints a confirmation.
 func runQoSEdit(o *cli.Options, cmd *cobra.Command, kind string, edit func(*v1alpha1.EtcdQoS, string) error) *cobra.Command {
-	enable, done := false, "Deleted %s %s from"
+	enable, confirmation := false, "Deleted %s %s from"
 	if cmd.Name() == "add" {
-		done = "Set %s %s of"
+		confirmation = "Set %s %s of"
 		cmd.Flags().BoolVar(&enable, "enable-gateway", false,
 			"Start a gateway if the cluster has none. A tenant's API servers are then restarted one at a time.")
 	}
@@ -78,7 +78,7 @@ func runQoSEdit(o *cli.Options, cmd *cobra.Command, kind string, edit func(*v1al
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := editQoS(cmd, o, args[0], enable, func(q *v1alpha1.EtcdQoS) error { return edit(q, args[1]) })
 		if err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), done+" EtcdCluster %s.\n", kind, args[1], args[0])
+			fmt.Fprintf(cmd.OutOrStdout(), confirmation+" EtcdCluster %s.\n", kind, args[1], args[0])
 		}
 		return err
 	}

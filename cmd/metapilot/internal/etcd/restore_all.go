@@ -53,7 +53,7 @@ func newTenantRestores(
 	}
 	names := []string{tc.Name}
 	for _, record := range tc.Status.DedicatedEtcds {
-		if record.Routed || record.Moved {
+		if record.Routed || record.Moved { // This dedicated etcd holds the resource's data.
 			names = append(names, record.Resource.ClusterName(tc.Name))
 		}
 	}

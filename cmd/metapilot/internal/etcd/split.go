@@ -83,14 +83,14 @@ func (s *splitOptions) editTenant(cmd *cobra.Command, c client.Client, tc *v1alp
 }
 
 func (s *splitOptions) checkTenant(tc *v1alpha1.TenantCluster) error {
-	switch record := tc.DedicatedEtcdStatus(s.resource); {
+	switch status := tc.DedicatedEtcdStatus(s.resource); {
 	case !tc.Status.Initialization.ControlPlaneInitialized:
 		return fmt.Errorf("tenant %s has not started yet; split it once it is ready", tc.Name)
-	case record.Routed && s.rollback:
+	case status.Routed && s.rollback: // Routed: the API servers already use the dedicated etcd directly.
 		return fmt.Errorf("%s cannot move back, because the soak has ended or they never were in the main etcd", s.resource)
-	case record.Routed:
+	case status.Routed:
 		return fmt.Errorf("tenant %s already stores %s in their own etcd", tc.Name, s.resource)
-	case s.rollback && record.Resource == "" && !slices.Contains(tc.Spec.Etcd.Dedicated, s.resource):
+	case s.rollback && status.Resource == "" && !slices.Contains(tc.Spec.Etcd.Dedicated, s.resource):
 		return fmt.Errorf("tenant %s has no split of %s", tc.Name, s.resource)
 	}
 	return nil

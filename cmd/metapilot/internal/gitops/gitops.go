@@ -23,7 +23,7 @@ type repositoryOptions struct {
 	folder, cacheFolder string
 	fetch               bool
 	cache               *remote.Cache
-	builds              sync.Map
+	builds              sync.Map // A build cache that all rendered revisions share.
 }
 
 // Command returns metapilot gitops.

@@ -28,7 +28,7 @@ type proposalOptions struct {
 	created                      []createdBranch
 }
 
-// createdBranch is a proposal in the output of propose.
+// createdBranch is a proposed change for one cell, which is what one region or overlay puts into one namespace.
 type createdBranch struct {
 	Branch  string   `json:"branch"`
 	Cell    string   `json:"cell"`
@@ -149,9 +149,9 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 // tenantErrors returns the rendering errors of the cells that may contain tenants. Other cells do not affect proposals.
 func tenantErrors(fleet *gitops.Fleet) error {
 	relevant := &gitops.Fleet{Cells: slices.DeleteFunc(slices.Clone(fleet.Cells), func(c gitops.Cell) bool {
-		described := c.Details()
-		return c.Product == "" && !slices.ContainsFunc(described.Objects, (*rendered.Object).IsMetapilot) &&
-			!slices.ContainsFunc(described.Gaps, described.MayHold) // No unrendered part may hold Metapilot's objects.
+		details := c.Details()
+		return c.Product == "" && !slices.ContainsFunc(details.Objects, (*rendered.Object).IsMetapilot) &&
+			!slices.ContainsFunc(details.Gaps, details.MayHold) // Gaps are the parts that were not rendered.
 	})}
 	return relevant.Err()
 }
@@ -184,25 +184,25 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet 
 }
 
 // proposalFiles returns the edited files that add a ScalingPolicy to a cell. It tries each place where the cell could
-// hold one (a Home), and uses the first where the policy is applied and no other cell changes.
+// define one (Helm values or a manifest folder), and uses the first that takes effect and changes no other cell.
 func proposalFiles(tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
-	reasons := []error{errors.New("found no file to which a ScalingPolicy can be added for this cell alone; change the bounds by hand")}
-	for _, home := range c.Homes() {
-		files, err := editHome(tree, home, c.Namespace, bounds, until)
+	errs := []error{errors.New("found no file to which a ScalingPolicy can be added for this cell alone; change the bounds by hand")}
+	for _, location := range c.Homes() {
+		files, err := editHome(tree, location, c.Namespace, bounds, until)
 		// The inline values of a product's HelmRelease affect only its own cell, so the costly check is skipped.
-		if err == nil && (home.Values == "" || c.Product == "") {
+		if err == nil && (location.Values == "" || c.Product == "") {
 			err = checkProposal(tree, fleet, c, files)
 		}
 		if err == nil {
 			return files, nil
 		}
-		reasons = append(reasons, fmt.Errorf("%s: %w", home.Values+home.Folder, err))
+		errs = append(errs, fmt.Errorf("%s: %w", location.Values+location.Folder, err))
 	}
-	return nil, errors.Join(reasons...)
+	return nil, errors.Join(errs...)
 }
 
-// editHome adds the ScalingPolicy to the Helm values or the manifest folder of home, and returns the edited files.
-func editHome(tree *gitops.Tree, home gitops.Home, namespace string, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
+// addPolicyAt adds the ScalingPolicy to the Helm values or the manifest folder of location. It returns the edited files.
+func editHome(tree *gitops.Tree, location gitops.Home, namespace string, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	edit := func(name string, change func(text []byte) ([]byte, error)) error {
 		target, text, err := tree.Editable(name)
@@ -211,13 +211,13 @@ func editHome(tree *gitops.Tree, home gitops.Home, namespace string, bounds []pr
 		}
 		return err
 	}
-	if home.Values != "" {
-		return files, edit(home.Values, func(text []byte) ([]byte, error) { return proposal.WriteValues(text, home.Line, bounds, until) })
+	if location.Values != "" {
+		return files, edit(location.Values, func(text []byte) ([]byte, error) { return proposal.WriteValues(text, location.Line, bounds, until) })
 	}
 	name := proposal.FileName(namespace)
-	err := edit(path.Join(home.Folder, name), func(text []byte) ([]byte, error) { return proposal.Manifest(text, namespace, bounds, until) })
-	if err == nil && home.Kustomization != "" {
-		err = edit(home.Kustomization, func(text []byte) ([]byte, error) { return proposal.AddResource(text, name) })
+	err := edit(path.Join(location.Folder, name), func(text []byte) ([]byte, error) { return proposal.Manifest(text, namespace, bounds, until) })
+	if err == nil && location.Kustomization != "" {
+		err = edit(location.Kustomization, func(text []byte) ([]byte, error) { return proposal.AddResource(text, name) })
 	}
 	return files, err
 }
@@ -228,9 +228,9 @@ func checkProposal(tree *gitops.Tree, before *gitops.Fleet, c *gitops.Cell, file
 	if err != nil {
 		return err
 	}
-	broken := gitops.UnknownCells(before.Cells)
+	alreadyBroken := gitops.UnknownCells(before.Cells)
 	for _, cell := range after.Cells {
-		if cell.Err != nil && broken[cell.Name] == nil {
+		if cell.Err != nil && alreadyBroken[cell.Name] == nil {
 			return cell.Err
 		}
 	}

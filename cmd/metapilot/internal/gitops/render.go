@@ -52,7 +52,7 @@ func (f *objectFilter) matches(o *unstructured.Unstructured, namespace string) b
 	return o != nil && (f.namespace == "" || f.namespace == namespace) && f.labels.Matches(labels.Set(o.GetLabels()))
 }
 
-// renderedObject is an object of a cell.
+// renderedObject is an object of a cell, which is what one region or overlay puts into one namespace.
 type renderedObject struct {
 	*unstructured.Unstructured
 	cell      *gitops.Cell
@@ -90,12 +90,12 @@ func renderCommand(ro *repositoryOptions) *cobra.Command {
 }
 
 // writeFleet prints all cells or one. It fails if any of them does not render.
-func writeFleet(cmd *cobra.Command, f *gitops.Fleet, filter *objectFilter, only string) error {
+func writeFleet(cmd *cobra.Command, f *gitops.Fleet, filter *objectFilter, cellName string) error {
 	cells := f.Cells
-	if only != "" {
-		i := slices.IndexFunc(cells, func(c gitops.Cell) bool { return c.Name == only })
+	if cellName != "" {
+		i := slices.IndexFunc(cells, func(c gitops.Cell) bool { return c.Name == cellName })
 		if i < 0 {
-			return errors.Join(fmt.Errorf("cell %s not found; available: %s", only, cellNames(cells)), f.Err())
+			return errors.Join(fmt.Errorf("cell %s not found; available: %s", cellName, cellNames(cells)), f.Err())
 		}
 		cells = cells[i : i+1]
 	}
@@ -113,8 +113,8 @@ func writeFleet(cmd *cobra.Command, f *gitops.Fleet, filter *objectFilter, only 
 	if err := renderFormats[filter.format](cmd.OutOrStdout(), objects); err != nil {
 		return err
 	}
-	if only != "" {
-		return gitops.UnknownCells(f.Cells)[only]
+	if cellName != "" {
+		return gitops.UnknownCells(f.Cells)[cellName] // The cell's rendering error, if any.
 	}
 	writeNotes(cmd.ErrOrStderr(), f)
 	return checkAllRendered(cmd.ErrOrStderr(), f, "")
@@ -172,8 +172,8 @@ func writeNotes(info io.Writer, f *gitops.Fleet, more ...string) {
 }
 
 // checkAllRendered prints how many cells were rendered, and returns an error if any cell failed to render.
-func checkAllRendered(info io.Writer, f *gitops.Fleet, of string) error {
-	fmt.Fprintf(info, "%d of %d cells rendered%s\n", f.Rendered(), len(f.Cells), of)
+func checkAllRendered(info io.Writer, f *gitops.Fleet, suffix string) error {
+	fmt.Fprintf(info, "%d of %d cells rendered%s\n", f.Rendered(), len(f.Cells), suffix)
 	return f.Err()
 }
 

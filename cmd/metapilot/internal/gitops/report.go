@@ -126,7 +126,7 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	switch {
-	case len(r.Red) > 0:
+	case len(r.Red) > 0: // Red lists the report's errors.
 		return cli.ExitError{Code: 2, Err: co.summarize(r.Red)}
 	case co.failOn == "risk" && r.Risky():
 		err := errors.New("the change is risky: it deletes or disrupts tenants, restarts pods or under-provisions components")
@@ -197,7 +197,7 @@ func (co *changeOptions) accept(findings []rendered.Finding) (warnings []string)
 		warning := "--accept " + name + " has no effect; use the path that a \"not assessed\" error names"
 		for i := range findings {
 			if f := &findings[i]; f.File == path.Clean(name) {
-				f.FailsReview, f.Inert = false, true
+				f.FailsReview, f.Inert = false, true // Inert: the file is assumed to define no tenant.
 				warning = name + " is not assessed, and passes because of --accept"
 			}
 		}
@@ -208,13 +208,13 @@ func (co *changeOptions) accept(findings []rendered.Finding) (warnings []string)
 
 // maskMessages hides secret values outside the manifests, which are masked already.
 func maskMessages(r *report.Report, mask func(string) string) {
-	for _, messages := range [][]string{r.Red, r.Warnings, r.Unknown} {
+	for _, messages := range [][]string{r.Red, r.Warnings, r.Unknown} { // Errors, warnings and caveats.
 		for i := range messages {
 			messages[i] = mask(messages[i])
 		}
 	}
 	for i := range r.Effects {
-		r.Effects[i].Says = mask(r.Effects[i].Says)
+		r.Effects[i].Says = mask(r.Effects[i].Says) // Says is the effect's message.
 	}
 }
 

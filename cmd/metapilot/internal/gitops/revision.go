@@ -131,9 +131,9 @@ func (ro *repositoryOptions) renderBoth(cmd *cobra.Command, args []string) (befo
 		return nil, nil, nil, err
 	}
 	before.name = cmp.Or(r.label, before.name)
-	hadNone := err != nil || before.tree.FS == nil
+	beforeIsEmpty := err != nil || before.tree.FS == nil
 	after, err = ro.render(ctx, r.to)
-	if errors.Is(err, gitops.ErrNoManifests) && (!hadNone || len(after.OtherFiles) > 0) {
+	if errors.Is(err, gitops.ErrNoManifests) && (!beforeIsEmpty || len(after.OtherFiles) > 0) {
 		err = nil
 	}
 	return before, after, r.warnings, err

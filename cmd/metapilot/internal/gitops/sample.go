@@ -61,7 +61,7 @@ func sampleComponent(h *snapshot.Header, name string, replicas int32, load float
 	c.Size.Requests.CPU = resource.NewMilliQuantity(millicores, resource.DecimalSI)
 	c.Size.Requests.Memory = resource.NewQuantity(mebibytes<<20*3/4, resource.BinarySI)
 	c.Size.Limits.Memory = resource.NewQuantity(mebibytes<<20, resource.BinarySI)
-	c.Began, c.Initial = c.Size, c.Size // The size has never changed.
+	c.Began, c.Initial = c.Size, c.Size // The size at the start of the period, and the initial size.
 	for i := range h.Steps() {
 		daytime := math.Abs(math.Sin(math.Pi * float64(i*h.StepSeconds) / (24 * 60 * 60))) // 0 at midnight, 1 at noon.
 		c.CPU = append(c.CPU, int32(load*float64(millicores)*(0.4+0.6*daytime)))

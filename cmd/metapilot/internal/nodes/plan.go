@@ -129,10 +129,10 @@ func planDrain(ctx context.Context, o *cli.Options, d drainOptions, names []stri
 	}
 	planner := nodeplan.New(snapshot, time.Now())
 	for _, op := range operations.Items {
-		planner.Hold(op.Name, planner.NodesOf(&op))
+		planner.Hold(op.Name, planner.NodesOf(&op)) // Exclude the nodes that are already being drained.
 	}
 	for _, op := range operations.Items {
-		planner.Reserve(op.Spec, planner.NodesOf(&op))
+		planner.Reserve(op.Spec, planner.NodesOf(&op)) // Reserve capacity for the pods that leave those nodes.
 	}
 	r := planner.Plan(spec)
 	return c, drainPlan{r.Summary(math.MaxInt), r.NodeStatuses(), r.Problem.Reason, r.Problem.Message, spec}, nil

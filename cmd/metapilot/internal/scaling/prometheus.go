@@ -36,7 +36,7 @@ func newUsageSource(o promclient.Options, warnings io.Writer) (*usageSource, err
 	return &usageSource{prometheus: p, warnings: render.NewText(warnings, false), printed: map[string]bool{}}, err
 }
 
-// Measure implements fleetreport.Measured.
+// Measure implements fleetreport.Measurer.
 func (s *usageSource) Measure(ctx context.Context, namespace string, spec *v1alpha1.FleetReportSpec, into []report.History) error {
 	return s.warnIfPartial(s.prometheus.Measure(ctx, namespace, spec, into))
 }

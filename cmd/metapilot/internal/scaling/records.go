@@ -99,7 +99,7 @@ func recordTable(records []v1alpha1.ScalingRecord, withNamespace bool, now time.
 		if r.Spec.DryRun {
 			decision += " (dry run)"
 		}
-		if r.Status.Phase == v1alpha1.PhaseHeld { // Its message repeats the reason.
+		if r.Status.Phase == v1alpha1.PhaseHeld { // The message of a blocked change only repeats the reason.
 			outcome = ""
 		}
 		table.Add(explain.FormatTime(r.Spec.DecidedAt.Time), explain.FormatAge(r.Spec.DecidedAt.Time, now),

@@ -193,13 +193,13 @@ type queueItem struct {
 
 func newQueueData(f *scaler.Fleet, filter *queueFilter, now time.Time) queueData {
 	queue, components := scaler.Queue(now, f), componentsByKey(f.Scalers)
-	places := slices.DeleteFunc(queue.Places, filter.excludes)
-	d := queueData{Items: []queueItem{}, Omitted: max(len(places)-filter.limit, 0)}
-	for _, stop := range queue.Stops {
-		d.Suspensions = append(d.Suspensions, queueSuspension{Until: stop.Until.UTC(), Message: stop.Says})
+	positions := slices.DeleteFunc(queue.Places, filter.excludes)
+	d := queueData{Items: []queueItem{}, Omitted: max(len(positions)-filter.limit, 0)}
+	for _, suspension := range queue.Stops {
+		d.Suspensions = append(d.Suspensions, queueSuspension{Until: suspension.Until.UTC(), Message: suspension.Says})
 	}
-	for _, p := range places[:len(places)-d.Omitted] {
-		c := components[p.Key]
+	for _, p := range positions[:len(positions)-d.Omitted] {
+		c := components[p.Key] // c.Turn is the queued scale-down. p.Turn tells whether it may start, or why not.
 		d.Items = append(d.Items, queueItem{
 			Position: p.Number, Namespace: p.Namespace, Name: p.Name, Component: p.Component, Group: p.Group,
 			From: c.Size, To: c.Turn.To, Saving: c.Turn.Saving, Risk: int(c.Turn.Risk), RiskFactors: c.Turn.Risks,

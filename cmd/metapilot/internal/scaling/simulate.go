@@ -125,14 +125,14 @@ func (so *simulateOptions) replayLive(cmd *cobra.Command, o *cli.Options, change
 		return nil, err
 	}
 	in, out := io.Pipe()
-	taken := make(chan error, 1)
+	writerDone := make(chan error, 1)
 	go func() {
 		_, err := g.Write(cmd.Context(), out, so.snapshot.header(time.Now()))
-		taken <- errors.Join(err, out.CloseWithError(err))
+		writerDone <- errors.Join(err, out.CloseWithError(err))
 	}()
 	d, err := so.replay(cmd.Context(), in, change, nil)
 	in.Close() // Unblocks the writer.
-	if writeErr := <-taken; writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
+	if writeErr := <-writerDone; writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
 		return nil, writeErr
 	}
 	return d, err

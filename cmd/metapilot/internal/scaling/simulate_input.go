@@ -49,24 +49,24 @@ func (so *simulateOptions) readChange(stdin io.Reader, info io.Writer, namespace
 }
 
 func (r *changeReader) addAll(objects []manifest.Object) error {
-	var problems []error
+	var errs []error
 	for i, o := range objects {
-		if len(problems) == maxProblems {
-			problems = append(problems, fmt.Errorf("too many errors; not checked: %s", render.Count(len(objects)-i, "object")))
+		if len(errs) == maxProblems {
+			errs = append(errs, fmt.Errorf("too many errors; not checked: %s", render.Count(len(objects)-i, "object")))
 			break
 		}
 		if err := r.add(o); err != nil {
-			problems = append(problems, err)
+			errs = append(errs, err)
 		}
 	}
-	return errors.Join(problems...)
+	return errors.Join(errs...)
 }
 
 func (r *changeReader) add(o manifest.Object) error {
 	simulated := o.GetKind() == "ScalingPolicy" || o.GetKind() == "ClusterScaler"
 	if !simulated || o.GetAPIVersion() != v1alpha1.GroupVersion.String() {
 		r.skipped[o.GetKind()]++
-		return o.ValidateType() // A misspelled kind or version is not another kind.
+		return o.ValidateType() // Report a misspelled kind or version instead of skipping the object.
 	}
 	if err := errors.Join(o.Validate(nil), manifest.Default(o.Unstructured)); err != nil {
 		return err

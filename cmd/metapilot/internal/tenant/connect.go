@@ -123,11 +123,11 @@ func (t *tunnel) relay(ctx context.Context, local net.Conn) error {
 		return err
 	}
 	defer remote.Close()
-	ctx, closed := context.WithCancel(ctx)
-	defer closed()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	copyAll := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from) // The client sees an error as a closed connection, and reconnects.
-		closed()
+		cancel()
 	}
 	go copyAll(local, remote)
 	go copyAll(remote, local)

@@ -79,8 +79,8 @@ func resumeTime(tc *v1alpha1.TenantCluster, duration time.Duration) (until time.
 	case state != nil && state.InWindow:
 		until = state.NextTransitionTime.Time
 	}
-	if idle := tc.Status.Idle; idle.Hibernates(tc.Spec.HibernationSchedule) { // This machine's clock may be behind.
-		until = timeutil.Later(until, idle.HibernationTime.Add(time.Second))
+	if idle := tc.Status.Idle; idle.Hibernates(tc.Spec.HibernationSchedule) { // The tenant is hibernated as idle.
+		until = timeutil.Later(until, idle.HibernationTime.Add(time.Second)) // Not time.Now: this clock may be behind.
 	}
 	return until
 }

@@ -80,15 +80,15 @@ func (u *userOptions) kubeconfig(cmd *cobra.Command, o *cli.Options, c client.Cl
 	if err := c.Get(cmd.Context(), key, &tc); err != nil {
 		return nil, fmt.Errorf("reading TenantCluster %s: %w", key, err)
 	}
-	trust, err := userconfig.Embedded(admin)
+	tlsConfig, err := userconfig.Embedded(admin)
 	if err != nil {
 		return nil, fmt.Errorf("invalid admin kubeconfig: %w", err)
 	}
-	at := tc.Spec.ControlPlaneEndpoint
-	if at == nil {
+	endpoint := tc.Spec.ControlPlaneEndpoint
+	if endpoint == nil {
 		return nil, fmt.Errorf("tenant %s has no endpoint yet", tc.Name)
 	}
-	server := &rest.Config{Host: "https://" + at.HostPort(), TLSClientConfig: trust}
+	server := &rest.Config{Host: "https://" + endpoint.HostPort(), TLSClientConfig: tlsConfig}
 	if u.oidc {
 		return u.oidcKubeconfig(cmd.Context(), c, &tc, server)
 	}

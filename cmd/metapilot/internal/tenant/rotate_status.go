@@ -47,8 +47,8 @@ func rotationState(tc *v1alpha1.TenantCluster, name v1alpha1.Credential) (s v1al
 		}
 	}
 	id, idle := tc.RotationRequest(name).ID, s.Phase == "" || s.Phase == v1alpha1.RotationCompleted
-	firstKey := name == v1alpha1.CredentialEncryptionKey && tc.Spec.Encryption != nil && s.Phase == ""
-	if firstKey || idle && id != "" && id != s.ID {
+	awaitsFirstKey := name == v1alpha1.CredentialEncryptionKey && tc.Spec.Encryption != nil && s.Phase == ""
+	if awaitsFirstKey || idle && id != "" && id != s.ID {
 		return v1alpha1.RotationStatus{Name: name, ID: id, Phase: v1alpha1.RotationPending, Message: "waiting for the master-operator"}
 	}
 	return s
@@ -85,14 +85,14 @@ func awaitRotations(
 			return false, err
 		}
 		tc = current
-		moving := slices.DeleteFunc(rotationStates(tc), func(s v1alpha1.RotationStatus) bool { return !isProgressing(tc, s) })
-		for _, s := range moving {
+		progressing := slices.DeleteFunc(rotationStates(tc), func(s v1alpha1.RotationStatus) bool { return !isProgressing(tc, s) })
+		for _, s := range progressing {
 			if line := fmt.Sprintf("%s: %s: %s", s.Name, s.Phase, s.Message); printed[s.Name] != line {
 				printed[s.Name] = line
 				progress(line)
 			}
 		}
-		return len(moving) == 0, nil
+		return len(progressing) == 0, nil
 	})
 	if err != nil && ctx.Err() != nil {
 		return nil, fmt.Errorf("stopped waiting, but the rotation continues; see metapilot rotate status %s: %w", tc.Name, ctx.Err())

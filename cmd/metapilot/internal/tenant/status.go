@@ -101,8 +101,8 @@ func tenantsResult(
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
 			requests.formatRequests(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(headlines.ofTenant(tc)))
 	}
-	others := headlines.workloadsTable(o)
-	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { writeTables(out, &table, others) }}, nil
+	workloads := headlines.workloadsTable(o)
+	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { writeTables(out, &table, workloads) }}, nil
 }
 
 func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, headline *explain.Headline, pods []podSummary) {
@@ -130,10 +130,10 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, headline *explain
 	}
 }
 
-// headlines holds the objects needed to compute the one-line status that metapilot explain and the console also show.
+// headlineInputs holds the objects needed to compute a headline: the one-line status that metapilot explain shows.
 type headlines struct {
 	scalers   map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
-	rules     map[client.ObjectKey][]v1alpha1.ScalingRecord // by ClusterScaler
+	rules     map[client.ObjectKey][]v1alpha1.ScalingRecord // records of API gateway rules, by ClusterScaler
 	downtime  map[string]time.Duration                      // of the cluster-scaler, by shard
 	workloads []*v1alpha1.ClusterScaler                     // those without a TenantCluster
 	// readErr is set if these objects could not all be read, so that a headline may be incomplete.
@@ -141,52 +141,52 @@ type headlines struct {
 }
 
 func readHeadlines(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *headlines {
-	v := &headlines{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
-	v.downtime = map[string]time.Duration{}
+	inputs := &headlines{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
+	inputs.downtime = map[string]time.Duration{}
 	for i := range tenants {
 		shard := shardlease.ShardOf(&tenants[i])
-		if _, known := v.downtime[shard]; !known {
-			v.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard) // Many users may not read that namespace.
+		if _, known := inputs.downtime[shard]; !known {
+			inputs.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard) // RBAC may deny it.
 		}
 	}
-	v.readErr = cli.Each(ctx, c, "ClusterScalers", namespace, &v1alpha1.ClusterScalerList{}, func(cs *v1alpha1.ClusterScaler) {
+	inputs.readErr = cli.Each(ctx, c, "ClusterScalers", namespace, &v1alpha1.ClusterScalerList{}, func(cs *v1alpha1.ClusterScaler) {
 		if len(cs.Spec.Workloads) > 0 {
-			v.workloads = append(v.workloads, cs.DeepCopy())
+			inputs.workloads = append(inputs.workloads, cs.DeepCopy())
 		}
 		key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
-		if other := v.scalers[key]; other == nil || explain.TakesPrecedence(cs, other) {
-			v.scalers[key] = cs.DeepCopy()
+		if other := inputs.scalers[key]; other == nil || explain.TakesPrecedence(cs, other) {
+			inputs.scalers[key] = cs.DeepCopy()
 		}
 	})
-	if shard := shardlease.ShardOf(nil); len(v.workloads) > 0 {
-		v.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard)
+	if shard := shardlease.ShardOf(nil); len(inputs.workloads) > 0 {
+		inputs.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard)
 	}
-	if v.readErr == nil && slices.ContainsFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Spec.APIGateway != nil }) {
-		v.readErr = v.readRules(ctx, c, namespace)
+	if inputs.readErr == nil && slices.ContainsFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Spec.APIGateway != nil }) {
+		inputs.readErr = inputs.readRules(ctx, c, namespace)
 	}
-	return v
+	return inputs
 }
 
 // readRules reads the ScalingRecords of API gateway rules, which are the only records that a headline depends on.
-func (v *headlines) readRules(ctx context.Context, c client.Client, namespace string) error {
+func (inputs *headlines) readRules(ctx context.Context, c client.Client, namespace string) error {
 	return cli.Each(ctx, c, "ScalingRecords", namespace, &v1alpha1.ScalingRecordList{}, func(r *v1alpha1.ScalingRecord) {
 		if r.Spec.Rule != nil {
 			key := client.ObjectKey{Namespace: r.Namespace, Name: r.Spec.Scaler}
-			v.rules[key] = append(v.rules[key], *r.DeepCopy())
+			inputs.rules[key] = append(inputs.rules[key], *r.DeepCopy())
 		}
 	})
 }
 
-func (v *headlines) ofTenant(tc *v1alpha1.TenantCluster) *explain.Headline {
-	e := &explain.Explanation{Tenant: tc, Scaler: v.scalers[client.ObjectKeyFromObject(tc)], Now: time.Now()}
-	e.Downtime = v.downtime[shardlease.ShardOf(tc)]
+func (inputs *headlines) ofTenant(tc *v1alpha1.TenantCluster) *explain.Headline {
+	e := &explain.Explanation{Tenant: tc, Scaler: inputs.scalers[client.ObjectKeyFromObject(tc)], Now: time.Now()}
+	e.Downtime = inputs.downtime[shardlease.ShardOf(tc)]
 	if e.Scaler != nil {
-		e.Records = v.rules[client.ObjectKeyFromObject(e.Scaler)]
+		e.Records = inputs.rules[client.ObjectKeyFromObject(e.Scaler)]
 		slices.SortFunc(e.Records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
 	}
 	h := e.Headline()
-	if v.readErr != nil && h.Severity <= explain.Info {
-		return &explain.Headline{Severity: explain.Info, Summary: "Unknown: the tenant's autoscaling", Reason: v.readErr.Error()}
+	if inputs.readErr != nil && h.Severity <= explain.Info {
+		return &explain.Headline{Severity: explain.Info, Summary: "Unknown: the tenant's autoscaling", Reason: inputs.readErr.Error()}
 	}
 	return h
 }

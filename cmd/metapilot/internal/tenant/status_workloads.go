@@ -16,54 +16,54 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// ofWorkloads returns the one-line status of a ClusterScaler that manages plain workloads instead of a TenantCluster.
-func (v *headlines) ofWorkloads(cs *v1alpha1.ClusterScaler) *explain.Headline {
-	return (&explain.Explanation{Scaler: cs, Now: time.Now(), Downtime: v.downtime[shardlease.ShardOf(nil)]}).Headline()
+// workloadsHeadline returns the one-line status of a ClusterScaler for plain workloads, which has no TenantCluster.
+func (inputs *headlines) ofWorkloads(cs *v1alpha1.ClusterScaler) *explain.Headline {
+	return (&explain.Explanation{Scaler: cs, Now: time.Now(), Downtime: inputs.downtime[shardlease.ShardOf(nil)]}).Headline()
 }
 
 // workloadsTable lists the ClusterScalers that have no TenantCluster.
-func (v *headlines) workloadsTable(o *cli.Options) *render.Table {
+func (inputs *headlines) workloadsTable(o *cli.Options) *render.Table {
 	table := &render.Table{Columns: []render.Column{
 		{Name: "Control plane"}, {Name: "Up"}, {Name: "Down"}, {Name: "Components"}, {Name: "Requests"}, {Name: "Age"},
 		cli.BelowColumn("Status"),
 	}}
-	for _, cs := range v.workloads {
+	for _, cs := range inputs.workloads {
 		if !o.Selects(cs.Labels) {
 			continue
 		}
 		var requests resources
 		for i := range cs.Status.Components {
 			c := &cs.Status.Components[i]
-			each, pods := plan.SizeOf(c.Size).Requests, int64(c.Replicas)
-			requests.add(resources{millicores: pods * each.CPU, bytes: pods * each.Memory, known: true})
+			perPod, pods := plan.SizeOf(c.Size).Requests, int64(c.Replicas)
+			requests.add(resources{millicores: pods * perPod.CPU, bytes: pods * perPod.Memory, known: true})
 		}
 		table.Add(cs.Namespace+"/"+cs.Name, string(cs.Status.Mode.Up), string(cs.Status.Mode.Down), fmt.Sprint(len(cs.Status.Components)),
-			requests.formatRequests(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(v.ofWorkloads(cs)))
+			requests.formatRequests(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(inputs.ofWorkloads(cs)))
 	}
 	return table
 }
 
 // writeTables prints the tables that have rows. If both are empty, it prints the tenant table's empty message.
-func writeTables(out *render.Text, tenants, others *render.Table) {
+func writeTables(out *render.Text, tenants, workloads *render.Table) {
 	switch {
-	case len(others.Rows) == 0:
+	case len(workloads.Rows) == 0:
 		out.Table("", tenants)
 		return
 	case len(tenants.Rows) > 0:
 		out.Table("", tenants)
 		out.Blank()
 	}
-	out.Table("", others)
+	out.Table("", workloads)
 }
 
 // workloadsResult shows the components of one ClusterScaler that has no TenantCluster.
 func workloadsResult(ctx context.Context, o *cli.Options, c client.Client, key client.ObjectKey) (cli.Result, error) {
-	v := readHeadlines(ctx, o, c, key.Namespace, nil)
-	i := slices.IndexFunc(v.workloads, func(cs *v1alpha1.ClusterScaler) bool { return cs.Name == key.Name })
+	inputs := readHeadlines(ctx, o, c, key.Namespace, nil)
+	i := slices.IndexFunc(inputs.workloads, func(cs *v1alpha1.ClusterScaler) bool { return cs.Name == key.Name })
 	if i < 0 {
 		return cli.Result{}, cli.TenantNotFound(key.Namespace, key.Name)
 	}
-	cs, headline := v.workloads[i], v.ofWorkloads(v.workloads[i])
+	cs, headline := inputs.workloads[i], inputs.ofWorkloads(inputs.workloads[i])
 	table := render.Table{Empty: "No components found.", Columns: []render.Column{
 		{Name: "Component"}, {Name: "Workload"}, {Name: "Pods"}, cli.WrappedColumn("Size"),
 	}}

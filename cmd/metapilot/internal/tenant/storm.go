@@ -169,8 +169,8 @@ func (s *storm) overload(ctx context.Context) error {
 			return err
 		}
 		err := wait.PollUntilContextTimeout(ctx, stormPollPeriod, s.waveDuration, false, func(ctx context.Context) (bool, error) {
-			rescues, err := s.reportRescues(ctx)
-			return len(rescues) > 0, cmp.Or(ctx.Err(), err)
+			scaleUps, err := s.reportRescues(ctx)
+			return len(scaleUps) > 0, cmp.Or(ctx.Err(), err)
 		})
 		if !errors.Is(err, context.DeadlineExceeded) {
 			return err
@@ -179,7 +179,7 @@ func (s *storm) overload(ctx context.Context) error {
 	return errors.New("the cluster-scaler reported no lack of memory: the tenant may be large enough already, or have a gateway")
 }
 
-// reportRescues returns the ScalingRecords of emergency scale-ups since the storm began, and prints each one once.
+// printEmergencyScaleUps prints each emergency scale-up since the storm began once, and returns all their records.
 func (s *storm) reportRescues(ctx context.Context) ([]v1alpha1.ScalingRecord, error) {
 	records, err := cli.ListRecords(ctx, s.meta, s.tenant.Namespace, s.scaler)
 	records = slices.DeleteFunc(records, func(r v1alpha1.ScalingRecord) bool {
@@ -196,9 +196,9 @@ func (s *storm) reportRescues(ctx context.Context) ([]v1alpha1.ScalingRecord, er
 
 // recovered reports whether the emergency scale-ups have taken effect in the containers, and the API is ready.
 func (s *storm) recovered(ctx context.Context) (bool, error) {
-	rescues, err := s.reportRescues(ctx)
-	effective := slices.ContainsFunc(rescues, func(r v1alpha1.ScalingRecord) bool { return r.Status.EffectiveAt != nil })
-	pending := slices.ContainsFunc(rescues, func(r v1alpha1.ScalingRecord) bool {
+	scaleUps, err := s.reportRescues(ctx)
+	effective := slices.ContainsFunc(scaleUps, func(r v1alpha1.ScalingRecord) bool { return r.Status.EffectiveAt != nil })
+	pending := slices.ContainsFunc(scaleUps, func(r v1alpha1.ScalingRecord) bool {
 		return r.Status.Phase == v1alpha1.PhaseDecided || r.Status.Phase == v1alpha1.PhaseApplied
 	})
 	if err != nil || !effective || pending {

@@ -26,12 +26,12 @@ const (
 )
 
 // Cache is a directory with charts/REPOSITORY/NAME-VERSION.tgz, git/REPOSITORY@REF and files/URL. Chart archives may
-// also be at its top, where helm pull puts them.
+// also be directly in the directory, where helm pull puts them.
 type Cache struct {
 	ctx     context.Context //nolint:containedctx // Rendering has no context, and the cache lives for one command.
 	folder  string
 	fetch   bool
-	fetched sync.Map // A sync.OnceValue for each key, so that both revisions see the same content.
+	fetched sync.Map // A sync.OnceValue for each key, so that the revisions being compared see the same content.
 }
 
 // New returns the cache in a directory. With fetch, it adds what is missing and refreshes what may have changed.
@@ -56,7 +56,7 @@ func (c *Cache) pathOf(section, url string) string {
 	return filepath.Join(c.folder, section, filepath.FromSlash(path.Clean("/"+name)))
 }
 
-// update runs a fetch once, if fetching is enabled.
+// fetchOnce runs a fetch once, if fetching is enabled.
 func (c *Cache) update(key string, fetch func(context.Context) error) error {
 	if !c.fetch {
 		return nil

@@ -19,17 +19,17 @@ func (c *Cache) Chart(repository, name, version string) ([]byte, error) {
 	repository, version = strings.TrimSuffix(repository, "/"), cmp.Or(version, "*")
 	folder := c.pathOf("charts", repository)
 	fileOf := func(version string) string { return url.PathEscape(name + "-" + version + ".tgz") }
-	if _, err := semver.StrictNewVersion(strings.TrimPrefix(version, "v")); err == nil { // A release does not change.
+	if _, err := semver.StrictNewVersion(strings.TrimPrefix(version, "v")); err == nil { // An exact version is immutable.
 		if archive, err := c.cachedChart(folder, name, version); err == nil {
 			return archive, nil
 		}
 	}
 	err := c.update(filepath.Join(folder, fileOf(version)), func(ctx context.Context) error {
-		target := func(version string) string { return filepath.Join(folder, fileOf(version)) }
+		archivePath := func(version string) string { return filepath.Join(folder, fileOf(version)) }
 		if address, isOCI := strings.CutPrefix(repository, "oci://"); isOCI {
-			return pullOCI(ctx, address+"/"+name, version, target)
+			return pullOCI(ctx, address+"/"+name, version, archivePath)
 		}
-		return c.pullHTTP(ctx, repository, name, version, target)
+		return c.pullHTTP(ctx, repository, name, version, archivePath)
 	})
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (c *Cache) cachedChart(folder, name, version string) ([]byte, error) {
 	return nil, notCached(filepath.Join(folder, name+"-"+version+".tgz"))
 }
 
-// highest returns the wanted version, or else the highest one in its range, or the empty string.
+// bestMatchingVersion returns the wanted version, or else the highest one in its range, or the empty string.
 func highest(versions []string, wanted string) (best string) {
 	if slices.Contains(versions, wanted) {
 		return wanted
@@ -71,7 +71,7 @@ func highest(versions []string, wanted string) (best string) {
 	return best
 }
 
-func (c *Cache) pullHTTP(ctx context.Context, repository, name, version string, target func(version string) string) error {
+func (c *Cache) pullHTTP(ctx context.Context, repository, name, version string, archivePath func(version string) string) error {
 	base, err := url.Parse(repository + "/")
 	if err != nil {
 		return err
@@ -101,5 +101,5 @@ func (c *Cache) pullHTTP(ctx context.Context, repository, name, version string, 
 	if err != nil {
 		return err
 	}
-	return download(ctx, archive.String(), target(versions[i]))
+	return download(ctx, archive.String(), archivePath(versions[i]))
 }

@@ -21,7 +21,7 @@ import (
 const chartLayer = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
 
 // pullOCI uses Docker's credentials, and plain HTTP for a registry on the loopback interface.
-func pullOCI(ctx context.Context, address, version string, target func(version string) string) error {
+func pullOCI(ctx context.Context, address, version string, archivePath func(version string) string) error {
 	repository, err := orasremote.NewRepository(address)
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func pullOCI(ctx context.Context, address, version string, target func(version s
 	if err != nil {
 		return fmt.Errorf("pulling %s:%s: %w", address, version, err)
 	}
-	return save(target(version), bytes.NewReader(archive))
+	return save(archivePath(version), bytes.NewReader(archive))
 }
 
 // resolveTag returns the highest version in a range. Anything else is a tag or digest already.
