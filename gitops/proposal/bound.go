@@ -31,10 +31,11 @@ func Choose(all []Bound, l Limits) (chosen []Bound) {
 		if i > 0 && all[i-1].Component == b.Component && all[i-1].Which == b.Which && all[i-1].Resource == b.Resource {
 			continue // The most extreme value sorts first.
 		}
-		if difference := max(b.Wants-b.Has, b.Has-b.Wants); difference*100 < b.Has*l.Least {
+		current, desired := b.Has, b.Wants
+		if difference := max(desired-current, current-desired); difference*100 < current*l.Least {
 			continue
 		}
-		b.Wants = max(min(b.Wants, b.Has*(100+l.Most)/100), b.Has*100/(100+l.Most))
+		b.Wants = max(min(desired, current*(100+l.Most)/100), current*100/(100+l.Most)) // Cap the change.
 		chosen = append(chosen, b)
 	}
 	return chosen
@@ -56,7 +57,6 @@ func (b *Bound) amount() string {
 }
 
 func (b *Bound) String() string {
-	has := *b
-	has.Wants = b.Has
-	return fmt.Sprintf("%s: bounds.%s.%s %s -> %s", b.Component, b.Which, b.Resource, has.amount(), b.amount())
+	current := Bound{Resource: b.Resource, Wants: b.Has} // amount formats Wants.
+	return fmt.Sprintf("%s: bounds.%s.%s %s -> %s", b.Component, b.Which, b.Resource, current.amount(), b.amount())
 }

@@ -70,24 +70,24 @@ func writeInto(file []byte, values *yaml.Node, bounds []Bound, until time.Time) 
 	if len(values.Content) == 0 || values.Style&yaml.FlowStyle != 0 {
 		return nil, fmt.Errorf("line %d: values must be a block-style YAML mapping, so that a policy can be added", values.Line)
 	}
-	at, policies := child(values, "policies")
+	policiesKey, policies := child(values, "policies")
 	first := values.Content[0]
 	switch {
-	case at == nil:
+	case policiesKey == nil:
 		text := indented(first.Column-1, "policies:") + entry(first.Column+1, Name(until), mergeSettings(nil, bounds))
 		return replaceLines(lines, first.Line, first.Line, text), nil
 	case policies.Kind != yaml.MappingNode || policies.Style&yaml.FlowStyle != 0:
-		if len(policies.Content) > 0 || policies.Line != at.Line {
-			return nil, fmt.Errorf("line %d: policies must be a block-style YAML mapping, so that a policy can be added", at.Line)
+		if len(policies.Content) > 0 || policies.Line != policiesKey.Line {
+			return nil, fmt.Errorf("line %d: policies must be a block-style YAML mapping, so that a policy can be added", policiesKey.Line)
 		}
-		text := indented(at.Column-1, "policies:") + entry(at.Column+1, Name(until), mergeSettings(nil, bounds))
-		return replaceLines(lines, at.Line, at.Line+1, text), nil
+		text := indented(policiesKey.Column-1, "policies:") + entry(policiesKey.Column+1, Name(until), mergeSettings(nil, bounds))
+		return replaceLines(lines, policiesKey.Line, policiesKey.Line+1, text), nil
 	}
-	return replaceProposals(lines, at, policies, bounds, until), nil
+	return replaceProposals(lines, policiesKey, policies, bounds, until), nil
 }
 
 // replaceProposals removes earlier proposals, and inserts the new one as the first policy.
-func replaceProposals(lines []string, at, policies *yaml.Node, bounds []Bound, until time.Time) []byte {
+func replaceProposals(lines []string, policiesKey, policies *yaml.Node, bounds []Bound, until time.Time) []byte {
 	var old []setting
 	for i := len(policies.Content) - 2; i >= 0; i -= 2 {
 		key, policy := policies.Content[i], policies.Content[i+1]
@@ -96,7 +96,7 @@ func replaceProposals(lines []string, at, policies *yaml.Node, bounds []Bound, u
 			lines = slices.Delete(lines, key.Line-1, lastLine(policy))
 		}
 	}
-	return replaceLines(lines, at.Line+1, at.Line+1, entry(policies.Content[0].Column-1, Name(until), mergeSettings(old, bounds)))
+	return replaceLines(lines, policiesKey.Line+1, policiesKey.Line+1, entry(policies.Content[0].Column-1, Name(until), mergeSettings(old, bounds)))
 }
 
 // valuesOf returns the values of the HelmRelease that defines a namespace's tenants.

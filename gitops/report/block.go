@@ -12,10 +12,10 @@ type block struct {
 	open  string
 	rows  []string
 	close string
-	top   int // maximum number of rows
+	top   int
 }
 
-// stub returns the one-line notice that replaces a block which does not fit.
+// omittedNotice returns the one-line notice that replaces a block which does not fit.
 func (b *block) stub() string {
 	return "\n**" + b.title + "**: " + render.Count(len(b.rows), "line") + " omitted to fit the size limit.\n"
 }
@@ -27,7 +27,7 @@ func (b *block) more(omitted int) string {
 	return "\n" + render.More(omitted) + "\n"
 }
 
-// within renders as many rows as fit in a budget of bytes.
+// renderWithin renders as many rows as fit in a budget of bytes.
 func (b *block) within(budget int) string {
 	var out strings.Builder
 	out.WriteString(b.open)
@@ -44,7 +44,7 @@ func (b *block) within(budget int) string {
 	return out.String() + b.close + b.more(len(b.rows)-shown)
 }
 
-// fit renders blocks within a budget of bytes. Earlier ones take precedence, and each gets at least its stub.
+// fit renders blocks within a budget of bytes. Earlier ones take precedence, and each gets at least its omittedNotice.
 func fit(blocks []block, budget int) string {
 	for i := range blocks {
 		budget -= len(blocks[i].stub())

@@ -74,7 +74,7 @@ type Effect struct {
 	DataKept bool `json:"dataKept,omitempty"`
 }
 
-// timing separates what happens at the merge from the results of a replay.
+// timing says whether an effect happens when the pull request merges, or in a simulation that replays recorded usage.
 type timing int
 
 const (
@@ -83,7 +83,7 @@ const (
 )
 
 func (e *Effect) timing() timing {
-	if e.Replayed || e.Kind == Starved || e.Kind == Held {
+	if e.Replayed || e.Kind == Starved || e.Kind == Held { // Only a replay finds shortages and blocked resizes.
 		return inReplay
 	}
 	return atMerge
@@ -107,13 +107,13 @@ func abs(x int64) int64 { return max(x, -x) }
 
 // mergeEffects merges the effects on each component into the riskiest of them. The input must be sorted by risk.
 func mergeEffects(all []Effect) (merged []Effect) {
-	known := map[[5]any]int{}
+	indexByKey := map[[5]any]int{}
 	merged = make([]Effect, 0, len(all)) // JSON must have [] instead of null.
 	for _, e := range all {
 		key := [5]any{e.timing(), e.Region, e.Namespace, e.Name, e.Component}
-		i, seen := known[key]
+		i, seen := indexByKey[key]
 		if !seen || e.Component == "" {
-			known[key] = len(merged)
+			indexByKey[key] = len(merged)
 			merged = append(merged, e)
 			continue
 		}

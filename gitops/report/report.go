@@ -79,24 +79,24 @@ func (r *Report) Risky() bool {
 
 // risks returns the messages about deletions, disruptions, restarts and shortages that open the report.
 func (r *Report) risks() (all []string) {
-	var lost, kept []Effect
+	var dataLost, dataKept []Effect
 	for _, e := range r.effectsOf(atMerge, Deleted) {
 		if e.DataKept {
-			kept = append(kept, e)
+			dataKept = append(dataKept, e)
 		} else {
-			lost = append(lost, e)
+			dataLost = append(dataLost, e)
 		}
 	}
-	if n := len(lost); n > 0 {
-		all = append(all, render.Count(n, "tenant")+" will be deleted with "+render.Plural(n, "its", "their")+" data"+regionCounts(lost))
+	if n := len(dataLost); n > 0 {
+		all = append(all, render.Count(n, "tenant")+" will be deleted with "+render.Plural(n, "its", "their")+" data"+regionCounts(dataLost))
 	}
-	if n := len(kept); n > 0 {
-		all = append(all, render.Count(n, "tenant")+" will be deleted; "+render.Plural(n, "its", "their")+" data is kept"+regionCounts(kept))
+	if n := len(dataKept); n > 0 {
+		all = append(all, render.Count(n, "tenant")+" will be deleted; "+render.Plural(n, "its", "their")+" data is kept"+regionCounts(dataKept))
 	}
-	if matching := r.effectsOf(atMerge, Disrupted); len(matching) == 1 {
-		all = append(all, objectName(&matching[0])+": "+matching[0].Says)
-	} else if len(matching) > 1 {
-		all = append(all, render.Count(len(matching), "change")+" will disrupt tenants or put their data at risk"+regionCounts(matching))
+	if disrupted := r.effectsOf(atMerge, Disrupted); len(disrupted) == 1 {
+		all = append(all, objectName(&disrupted[0])+": "+disrupted[0].Says)
+	} else if len(disrupted) > 1 {
+		all = append(all, render.Count(len(disrupted), "change")+" will disrupt tenants or put their data at risk"+regionCounts(disrupted))
 	}
 	all = append(all, restartRisks(r.effectsOf(atMerge, Restarted), "")...)
 	all = append(all, restartRisks(r.effectsOf(inReplay, Restarted), " as sizes change in the replayed week, not at the merge")...)
@@ -143,31 +143,31 @@ func regionCounts(all []Effect) string {
 }
 
 // nodes returns the minimum number of nodes for some requests, or zero if the node size is unknown.
-func (f *Fleet) nodes(of Amounts) int64 {
+func (f *Fleet) nodes(requests Amounts) int64 {
 	if f.Node.MilliCPU == 0 || f.Node.Bytes == 0 {
 		return 0
 	}
-	return max((of.MilliCPU+f.Node.MilliCPU-1)/f.Node.MilliCPU, (of.Bytes+f.Node.Bytes-1)/f.Node.Bytes)
+	return max((requests.MilliCPU+f.Node.MilliCPU-1)/f.Node.MilliCPU, (requests.Bytes+f.Node.Bytes-1)/f.Node.Bytes)
 }
 
 // summary returns the fleet-wide totals.
 func (r *Report) summary() []render.Field {
-	adds := r.Adds()
+	delta := r.Adds()
 	fields := []render.Field{
 		{Name: "Revisions", Value: r.Old.label() + " -> " + r.New.label()},
 		{Name: "Cells", Value: fmt.Sprintf("%d of %d rendered, %s changed", r.Rendered, r.Expected, render.Count(len(r.Manifests), "object"))},
 		{Name: timingNames[atMerge], Value: r.counts(atMerge)},
 	}
 	replay := &Report{Effects: slices.DeleteFunc(slices.Clone(r.Effects), func(e Effect) bool { return e.timing() != inReplay })}
-	requests := adds.signed()
+	requests := delta.signed()
 	if len(replay.Effects) > 0 {
 		fields = append(fields, render.Field{Name: timingNames[inReplay], Value: r.counts(inReplay)})
-		requests = adds.Plus(replay.Adds().Times(-1)).signed() + " at the merge; " + requests + " after the replayed week"
+		requests = delta.Plus(replay.Adds().Times(-1)).signed() + " at the merge; " + requests + " after the replayed week"
 	}
 	fields = append(fields, render.Field{Name: "Requests", Value: requests})
 	if f := &r.Fleet; f.Scalers > 0 && f.nodes(f.Requested) > 0 {
 		fields = append(fields, render.Field{Name: "Nodes", Value: fmt.Sprintf("at least %s -> %s (%s cores, %s GiB each) for %s of %s",
-			render.Thousands(f.nodes(f.Requested)), render.Thousands(f.nodes(f.Requested.Plus(adds))),
+			render.Thousands(f.nodes(f.Requested)), render.Thousands(f.nodes(f.Requested.Plus(delta))),
 			trimmed(f.Node.MilliCPU, 1000), trimmed(f.Node.Bytes, 1<<30),
 			render.Count(f.Pods, "pod"), render.Count(f.Scalers, "ClusterScaler"))})
 	}
@@ -200,7 +200,7 @@ func (r *Report) counts(when timing) string {
 	switch {
 	case len(parts) > 0:
 		return strings.Join(parts, ", ")
-	case len(r.Red) > 0:
+	case len(r.Red) > 0: // There are errors.
 		return "not assessed"
 	}
 	return "no known impact"

@@ -52,17 +52,17 @@ func Expand(set *unstructured.Unstructured, repository Repository) (applications
 		return nil, err
 	}
 	for _, generator := range e.Generators {
-		all, failed := e.generate(generator)
-		own, _, _ := unstructured.NestedMap(generator, typeOf(generator), "template")
-		for i := 0; failed == nil && i < len(all); i++ {
+		paramSets, generatorErr := e.generate(generator)
+		generatorTemplate, _, _ := unstructured.NestedMap(generator, typeOf(generator), "template")
+		for i := 0; generatorErr == nil && i < len(paramSets); i++ {
 			var application *unstructured.Unstructured
-			application, failed = e.application(withDefaults(own, e.Template), all[i])
-			if failed == nil {
+			application, generatorErr = e.application(withDefaults(generatorTemplate, e.Template), paramSets[i])
+			if generatorErr == nil {
 				application.SetNamespace(set.GetNamespace())
 				applications = append(applications, application)
 			}
 		}
-		err = errors.Join(err, failed)
+		err = errors.Join(err, generatorErr)
 	}
 	return applications, err
 }
@@ -193,18 +193,18 @@ func (e *expansion) application(template map[string]any, p params) (*unstructure
 
 // withDefaults fills a generator's template from that of its ApplicationSet. Argo CD treats an empty value as a missing
 // one, so prune: false does not override prune: true.
-func withDefaults(own, defaults map[string]any) map[string]any {
-	all := build.Merged(own, nil)
+func withDefaults(overrides, defaults map[string]any) map[string]any {
+	merged := build.Merged(overrides, nil)
 	for key, fallback := range defaults {
-		inner, isMap := own[key].(map[string]any)
-		list, isList := own[key].([]any)
+		inner, isMap := overrides[key].(map[string]any)
+		list, isList := overrides[key].([]any)
 		switch {
 		case isMap:
-			below, _ := fallback.(map[string]any)
-			all[key] = withDefaults(inner, below)
-		case own[key] == nil, own[key] == "", own[key] == false, isList && len(list) == 0:
-			all[key] = fallback
+			innerDefaults, _ := fallback.(map[string]any)
+			merged[key] = withDefaults(inner, innerDefaults)
+		case overrides[key] == nil, overrides[key] == "", overrides[key] == false, isList && len(list) == 0:
+			merged[key] = fallback
 		}
 	}
-	return all
+	return merged
 }

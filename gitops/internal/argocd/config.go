@@ -75,7 +75,7 @@ func (c *Config) addChartClusters(value any) {
 	}
 	var list []cluster
 	var byName map[string]cluster
-	_, _ = build.Convert(value, &list), build.Convert(value, &byName) // Only one of them fits.
+	_, _ = build.Convert(value, &list), build.Convert(value, &byName) // Only one conversion succeeds.
 	for name, one := range byName {
 		one.Name = name
 		list = append(list, one)
@@ -139,7 +139,7 @@ func (c *Config) serversNamed(name string) []string {
 
 var metadataParameter = regexp.MustCompile(`\.metadata\b|\bmetadata\.|"metadata"`)
 
-// generated returns the parameters that an ApplicationSet's cluster generators yield, and whether it has any of those.
+// clusterGeneratorParams returns the parameters from an ApplicationSet's cluster generators, and whether it has any.
 func (c *Config) generated(spec map[string]any) (parameters []string, found bool) {
 	visitMaps(spec["generators"], func(generator map[string]any) {
 		if generator["clusters"] == nil && generator["clusterDecisionResource"] == nil {
@@ -185,7 +185,7 @@ func (c *Config) pluginsOf(spec *application) (definitions []string) {
 // DescribeChange returns how the next configuration affects an Application or ApplicationSet, or the empty string.
 func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 	fields, _ := o.Object["spec"].(map[string]any)
-	before, generates := c.generated(fields)
+	before, hasClusterGenerator := c.generated(fields)
 	if after, _ := next.generated(fields); !slices.Equal(before, after) {
 		return "a cluster Secret that its generator selects changes"
 	}
@@ -198,7 +198,7 @@ func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 		return "the definition of a plugin that may render it changes"
 	}
 	name := spec.Destination.Name
-	if generates && hasPlaceholder(name) { // The generator supplies the name, and was compared above.
+	if hasClusterGenerator && hasPlaceholder(name) { // The generator supplies the name, and was compared above.
 		return ""
 	}
 	remaining := next.serversNamed(name)

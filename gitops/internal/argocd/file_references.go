@@ -18,60 +18,60 @@ import (
 
 // sourceInputs returns what determines a source's output: its fields, and the revisions of the $ref sources.
 func (b *argoBuild) sourceInputs(s *argoSource) map[string]any {
-	written, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...) // Such as spec.source.
-	if all, isList := written.([]any); isList {                                     // s.field is spec.sources.INDEX.
+	rawSource, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...) // Such as spec.source.
+	if all, isList := rawSource.([]any); isList {                                     // s.field is spec.sources.INDEX.
 		index, _ := strconv.Atoi(s.field[2])
-		written = all[index]
+		rawSource = all[index]
 	}
-	refs := sha256.New() // Hashed, because the result is searched for words such as "metapilot", which a URL may have.
+	refs := sha256.New() // Hashed, so that "metapilot" in a URL is not mistaken for a sign of Metapilot's objects.
 	for _, other := range b.spec.Sources {
 		if other.Ref != "" {
 			fmt.Fprintln(refs, other.Ref, source.NormalURL(other.RepoURL), other.TargetRevision)
 		}
 	}
-	return map[string]any{"name": b.owner.GetName(), "source": written, "destination": b.spec.Destination, "refs": refs.Sum(nil)}
+	return map[string]any{"name": b.owner.GetName(), "source": rawSource, "destination": b.spec.Destination, "refs": refs.Sum(nil)}
 }
 
 // FileReferences returns the files that an Application, or the Applications of an ApplicationSet, would read.
-func FileReferences(r *build.Repository, o *build.Object) (p build.FileReferences) {
+func FileReferences(r *build.Repository, o *build.Object) (refs build.FileReferences) {
 	spec, _ := o.Object["spec"].(map[string]any)
 	b := argoBuild{Repository: r, owner: o}
 	if build.IsApplicationSet(o) {
-		p = generatorReferences(r, spec)
+		refs = generatorReferences(r, spec)
 		spec, _, _ = unstructured.NestedMap(spec, "template", "spec")
 	}
 	_ = build.Convert(spec, &b.spec) // A placeholder may have the wrong type. The other fields are still decoded.
 	for _, s := range b.spec.sources() {
 		for _, folder := range possiblePaths(o, s.Path) {
 			s.Path = folder
-			own := b.sourceReferences(&s)
-			p.Reads = append(p.Reads, own.Reads...)
-			p.Deploys = append(p.Deploys, own.Deploys...)
-			p.LocalCopies = append(p.LocalCopies, own.LocalCopies...)
-			p.Transforms = p.Transforms || own.Transforms
+			sourceRefs := b.sourceReferences(&s)
+			refs.Reads = append(refs.Reads, sourceRefs.Reads...)
+			refs.Deploys = append(refs.Deploys, sourceRefs.Deploys...)
+			refs.LocalCopies = append(refs.LocalCopies, sourceRefs.LocalCopies...)
+			refs.Transforms = refs.Transforms || sourceRefs.Transforms
 		}
 	}
-	return p
+	return refs
 }
 
 // generatorReferences returns the files that Git generators read, and the paths that override the template's path.
-func generatorReferences(r *build.Repository, spec map[string]any) (p build.FileReferences) {
+func generatorReferences(r *build.Repository, spec map[string]any) (refs build.FileReferences) {
 	build.VisitStrings("", spec["generators"], func(field, value string) {
 		switch overridesSource := strings.Contains(field, ".template.spec.source"); {
 		case strings.HasSuffix(field, ".git.files.path"):
-			p.Reads = append(p.Reads, r.FromRoot(build.ToPattern(value)))
+			refs.Reads = append(refs.Reads, r.FromRoot(build.ToPattern(value)))
 		case overridesSource && strings.HasSuffix(field, ".path"):
-			p.Deploys = append(p.Deploys, r.FromRoot(build.ToPattern(value)))
+			refs.Deploys = append(refs.Deploys, r.FromRoot(build.ToPattern(value)))
 		case overridesSource:
-			p.Transforms = true
+			refs.Transforms = true
 		}
 	})
 	patch, _ := spec["templatePatch"].(string)
 	for _, name := range build.PathsIn([]byte(patch)) {
-		p.Deploys = append(p.Deploys, r.FromRoot(name))
+		refs.Deploys = append(refs.Deploys, r.FromRoot(name))
 	}
-	p.Transforms = p.Transforms || strings.Contains(patch, "source")
-	return p
+	refs.Transforms = refs.Transforms || strings.Contains(patch, "source")
+	return refs
 }
 
 var leadingParameter = regexp.MustCompile(`^\{\{\s*\.?([\w.]+)\s*\}\}`)
@@ -147,7 +147,7 @@ func (b *argoBuild) pluginInputs(s *argoSource, folder string) (patterns []strin
 	return patterns
 }
 
-// secretsScheme is what helm-secrets puts before the name of a file. It may include the name of a key.
+// secretsScheme matches the helm-secrets prefix of a values file, such as secrets:// or secrets+age-import://KEY?.
 var secretsScheme = regexp.MustCompile(`^secrets[\w+-]*://(.*\?)?`)
 
 // valuePatterns returns a source's values files: those in its own repository, and the $ref files in this repository.

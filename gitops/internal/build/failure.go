@@ -32,7 +32,7 @@ func NotRenderable(remedy rendered.Remedy, err error) error {
 	return NotRenderedError{err, rendered.NotRenderable, remedy}
 }
 
-// Skipped returns the error for an owner that has the skip annotation.
+// Skipped returns the error for a Flux or Argo CD object that has the skip annotation.
 func Skipped(err error) error {
 	return NotRenderedError{err, rendered.Skipped, "remove the annotation"}
 }
@@ -43,12 +43,12 @@ func (o *Object) NotRenderableAt(remedy rendered.Remedy, field, format string, a
 	return NotRenderable(remedy, o.ErrorAt(field, "%s %s is not rendered, because %s", o.GetKind(), o.GetName(), fmt.Sprintf(format, args...)))
 }
 
-// Failure is a part that was not rendered. It is an error if its files are invalid, and otherwise a warning.
+// Failure is a file, chart or object that was not rendered: an error if its files are invalid, otherwise a warning.
 type Failure struct {
 	rendered.UnrenderedPart
-	Owner *Object // The owner that would apply the objects, if it is known.
+	Owner *Object // The Flux or Argo CD object that would apply the objects, if it is known.
 	Entry string  // The file or folder that cannot be built, if that is the cause.
-	Name  string  // Distinguishes the failure's cell from the others of its region.
+	Name  string  // Distinguishes the failure's entry in the report from the others of its region.
 }
 
 // NewFailure converts an error. The files count as invalid unless all joined errors are a [NotRenderedError].

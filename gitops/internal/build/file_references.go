@@ -25,10 +25,10 @@ const UnownedTenantFiles = "(unowned)"
 func (p FileReferences) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.LocalCopies) }
 
 // AddFileReferences records on a failure the files that its owner would have read.
-func (f *Failure) AddFileReferences(p FileReferences) {
-	f.Evidence = slices.Concat(f.Evidence, p.Names())
+func (f *Failure) AddFileReferences(refs FileReferences) {
+	f.Evidence = slices.Concat(f.Evidence, refs.Names())
 	if f.Class != rendered.Skipped {
-		f.Paths, f.Deploys, f.Transforms = slices.Concat(f.Paths, p.Reads), p.Deploys, p.Transforms
+		f.Paths, f.Deploys, f.Transforms = slices.Concat(f.Paths, refs.Reads), refs.Deploys, refs.Transforms
 	}
 }
 
@@ -51,15 +51,15 @@ func PathsIn(text []byte) (patterns []string) {
 	return patterns
 }
 
-// AdjustForSource adjusts references for a source that may be another repository, or be pinned to another revision.
-func (r *Repository) AdjustForSource(p FileReferences, own, pinned bool) FileReferences {
+// AdjustForSource turns all references into LocalCopies if the source is another repository or a pinned revision.
+func (r *Repository) AdjustForSource(refs FileReferences, isThisRepo, pinned bool) FileReferences {
 	switch {
-	case !own:
-		return FileReferences{LocalCopies: r.WithoutCatchAll(p.Names())}
+	case !isThisRepo:
+		return FileReferences{LocalCopies: r.WithoutCatchAll(refs.Names())}
 	case pinned:
-		return FileReferences{LocalCopies: p.Names()}
+		return FileReferences{LocalCopies: refs.Names()}
 	}
-	return p
+	return refs
 }
 
 // WithoutCatchAll drops the patterns that match the whole repository, because they match any other repository too.

@@ -43,7 +43,7 @@ func HoldsMetapilot(text []byte) bool {
 }
 
 // listsTenants reports whether a value has the key tenants or etcdClusters, as the values of Metapilot's region chart
-// do. Other charts use these keys too, so below the top level of Helm values their content must also fit.
+// do. Other charts use these keys too, so a nested key counts only if looksLikeClusters accepts its value.
 func listsTenants(value any, isTopLevel bool) bool {
 	switch v := value.(type) {
 	case string:

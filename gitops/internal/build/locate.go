@@ -16,8 +16,8 @@ import (
 
 // Validate returns the reasons for which the cluster would reject an object, each with its file and line.
 func Validate(s *source.Files, o *Object) error {
-	problems, err := manifest.Validate(o.Unstructured, nil)
-	for _, p := range problems {
+	violations, err := manifest.Validate(o.Unstructured, nil)
+	for _, p := range violations {
 		err = errors.Join(err, fmt.Errorf("%s: %s %s: %s", Locate(s, o, p.Field), o.GetKind(), o.GetName(), p))
 	}
 	err = errors.Join(err, checkDeployerKind(o), checkOwnerFields(o))

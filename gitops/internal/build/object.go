@@ -102,14 +102,14 @@ func (o *Object) DecodeSpec(into any) error {
 var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s*)?line (\d+): `)
 
 // WithFileAndLine rewrites a YAML parser's error as FILE:LINE: MESSAGE.
-func WithFileAndLine(name string, above int, err error) error {
+func WithFileAndLine(name string, lineOffset int, err error) error {
 	message := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
 	if found := yamlLine.FindStringSubmatch(message); found != nil {
 		line, _ := strconv.Atoi(found[1])
-		return fmt.Errorf("%s:%d: %s", name, above+line, message[len(found[0]):])
+		return fmt.Errorf("%s:%d: %s", name, lineOffset+line, message[len(found[0]):])
 	}
 	if strings.HasPrefix(message, "found ") || strings.HasPrefix(message, "mapping values") { // The scanner omits line 1.
-		return fmt.Errorf("%s:%d: %s", name, above+1, message)
+		return fmt.Errorf("%s:%d: %s", name, lineOffset+1, message)
 	}
 	return fmt.Errorf("%s: %s", name, message)
 }

@@ -94,31 +94,31 @@ func (a *artifact) copy(s *source.Files, pattern string, op copyOperation) error
 	if !valid || !fs.ValidPath(path.Clean(to)) {
 		return fmt.Errorf("invalid destination %q; it must be inside @artifact/", op.To)
 	}
-	top := s.FromRoot(".")
+	sourceRoot := s.FromRoot(".")
 	// If a subfolder of the Git repository is rendered, the pattern may still start at the top of the repository.
-	if s.Root == "" && s.FromRoot(fixedPrefix(pattern)) != s.Join(top, fixedPrefix(pattern)) {
-		top = s.Relative(".")
+	if s.Root == "" && s.FromRoot(fixedPrefix(pattern)) != s.Join(sourceRoot, fixedPrefix(pattern)) {
+		sourceRoot = s.Relative(".")
 	}
-	matches, err := fs.Glob(s.Top, s.Full(path.Join(top, pattern)))
+	matches, err := fs.Glob(s.Top, s.Full(path.Join(sourceRoot, pattern)))
 	if err != nil || len(matches) == 0 {
 		return fmt.Errorf("no files match %s", op.From)
 	}
 	for _, match := range matches {
-		err = errors.Join(err, a.copyMatch(s, s.Relative(match), strings.TrimPrefix(match, s.Full(top)+"/"), pattern, op))
+		err = errors.Join(err, a.copyMatch(s, s.Relative(match), strings.TrimPrefix(match, s.Full(sourceRoot)+"/"), pattern, op))
 	}
 	return err
 }
 
-// copyMatch copies one file or folder that the pattern matches. inside is its path within the source.
-func (a *artifact) copyMatch(s *source.Files, from, inside, pattern string, op copyOperation) (err error) {
-	target := a.target(strings.TrimPrefix(op.To, "@artifact/"), pattern, inside, s.IsDir(from))
+// copyMatch copies one file or folder that the pattern matches. sourcePath is its path within the source.
+func (a *artifact) copyMatch(s *source.Files, from, sourcePath, pattern string, op copyOperation) (err error) {
+	target := a.target(strings.TrimPrefix(op.To, "@artifact/"), pattern, sourcePath, s.IsDir(from))
 	visit := func(name string, isDir bool) bool {
-		below := strings.TrimPrefix(name, from)
-		if excluded(op.Exclude, inside+below, fixedPrefix(pattern)) {
+		subPath := strings.TrimPrefix(name, from)
+		if excluded(op.Exclude, sourcePath+subPath, fixedPrefix(pattern)) {
 			return false
 		}
 		if !isDir && s.Exists(name) {
-			err = errors.Join(err, a.add(s, name, path.Join(target, below), op.Strategy))
+			err = errors.Join(err, a.add(s, name, path.Join(target, subPath), op.Strategy))
 		}
 		return true
 	}

@@ -72,7 +72,7 @@ func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 	return map[string]any{"name": o.GetName(), "spec": specOf(o), "sources": sources, "values": append(values, UnsimulatedSettings(r, o))}
 }
 
-// producerOf returns the spec of the SealedSecret or ExternalSecret for a Secret, or the empty string.
+// secretProducerSpec returns the spec of the SealedSecret or ExternalSecret that creates a Secret, or "".
 func producerOf(c *build.Cluster, namespace, name string) string {
 	if producer, found := c.Config(build.SecretProducer, namespace, name); found {
 		return fmt.Sprint(producer.Object["spec"])
@@ -81,39 +81,39 @@ func producerOf(c *build.Cluster, namespace, name string) string {
 }
 
 // FileReferences returns what a Kustomization, HelmRelease or ResourceSet would read, judging by its manifest alone.
-func FileReferences(r *build.Repository, o *build.Object) (p build.FileReferences) {
+func FileReferences(r *build.Repository, o *build.Object) (files build.FileReferences) {
 	if isFragment(o) { // A patch of a Kustomization reads nothing.
-		return p
+		return files
 	}
 	if o.GetKind() == "ResourceSet" { // Its templates are not expanded, so every path in their text counts.
 		text, _ := yaml.Marshal(o.Object["spec"]) // It was decoded from YAML.
 		for _, name := range build.PathsIn(text) {
-			p.Deploys = append(p.Deploys, r.FromRoot(name))
+			files.Deploys = append(files.Deploys, r.FromRoot(name))
 		}
-		p.LocalCopies = []string{build.UnownedTenantFiles}
-		p.Transforms = transformField.Match(text)
-		return p
+		files.LocalCopies = []string{build.UnownedTenantFiles}
+		files.Transforms = transformField.Match(text)
+		return files
 	}
 	refs := refsOf(o)
-	from, defined := sourceOf(r, cmp.Or(o.Cluster, build.NewCluster("")), o, refs.SourceRef)
-	if defined && from.GetKind() == "HelmChart" {
-		_ = build.Convert(from.Object["spec"], &refs.Chart.Spec) // Invalid fields are left empty.
+	sourceObject, defined := sourceOf(r, cmp.Or(o.Cluster, build.NewCluster("")), o, refs.SourceRef)
+	if defined && sourceObject.GetKind() == "HelmChart" {
+		_ = build.Convert(sourceObject.Object["spec"], &refs.Chart.Spec) // Invalid fields are left empty.
 		refs.SourceRef = refs.Chart.Spec.SourceRef
 	}
-	p = localReferences(r, o, &refs)
+	files = localReferences(r, o, &refs)
 	switch kind := refs.SourceRef.Kind; {
 	case kind != "GitRepository" && build.IsRelease(o): // The chart may be published from this repository.
 		name := refs.Chart.Spec.Chart
 		if defined {
-			name = cmp.Or(name, build.StringAt(&from, "spec", "url"))
+			name = cmp.Or(name, build.StringAt(&sourceObject, "spec", "url"))
 		}
 		return build.FileReferences{LocalCopies: r.ChartsNamed(name)}
 	case kind != "GitRepository": // An artifact may be published from any folder of this repository.
-		p.Deploys, p.LocalCopies = r.WithoutCatchAll(p.Deploys), []string{build.UnownedTenantFiles}
-	case defined && build.IsGitRepository(&from):
-		return r.AdjustForSource(p, isOwnSource(r, &from), pinOf(&from) != "")
+		files.Deploys, files.LocalCopies = r.WithoutCatchAll(files.Deploys), []string{build.UnownedTenantFiles}
+	case defined && build.IsGitRepository(&sourceObject):
+		return r.AdjustForSource(files, isOwnSource(r, &sourceObject), pinOf(&sourceObject) != "")
 	}
-	return p
+	return files
 }
 
 // transformField matches the fields by which a Flux object modifies the files that it applies.

@@ -32,12 +32,12 @@ func DecodeRelease(o build.Object) (*helmv2.HelmRelease, error) {
 	if err != nil {
 		return nil, err
 	}
-	strict, err := json.UnmarshalStrict(raw, hr)
+	strictErrs, err := json.UnmarshalStrict(raw, hr)
 	if err != nil {
 		return nil, o.ErrorAt("", "HelmRelease %s: %w", o.GetName(), err)
 	}
-	for _, wrong := range strict {
-		if found := build.UnknownField.FindStringSubmatch(wrong.Error()); found != nil {
+	for _, strictErr := range strictErrs {
+		if found := build.UnknownField.FindStringSubmatch(strictErr.Error()); found != nil {
 			where, _ := o.At(strings.FieldsFunc(found[1], func(r rune) bool { return strings.ContainsRune(".[]", r) })...)
 			err = errors.Join(err, fmt.Errorf("%s: unknown HelmRelease field %s", where, found[1]))
 		}

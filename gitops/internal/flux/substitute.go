@@ -31,12 +31,12 @@ var ErrNotAppliedYet = errors.New("not applied yet")
 type variables struct {
 	values  map[string]string
 	unknown map[string]*build.UnknownValues
-	missing string // A source that is not in the repository, and so may define any other variable.
+	missing string // A substituteFrom source that is not in Git, and so may define any other variable.
 	// optional is true if all missing sources are optional, so that the variables' defaults may apply.
 	optional bool
 	files    []string
 
-	missingInputs string // What the repository shows of all missing sources.
+	missingInputs string // The names and SealedSecret or ExternalSecret specs of missing sources, to detect changes.
 }
 
 // variablesOf collects the variables of a Kustomization. It returns nil if Flux substitutes nothing.
@@ -104,19 +104,19 @@ func substitute(r *build.Repository, v *variables, owner *build.Object, built *b
 	built.Objects = nil
 	for _, o := range objects {
 		if o.GetLabels()[optOut] != "disabled" && o.GetAnnotations()[optOut] != "disabled" {
-			unset, err := v.substituteIn(&o)
-			if unset != nil && build.IsMetapilot(&o) {
-				err = unset
+			unsetErr, err := v.substituteIn(&o)
+			if unsetErr != nil && build.IsMetapilot(&o) {
+				err = unsetErr
 			}
-			describe := func(err error) error {
+			withPosition := func(err error) error {
 				return o.ErrorAt("", "%s %s: postBuild of Kustomization %s: %w", o.GetKind(), o.GetName(), owner.GetName(), err)
 			}
 			if err != nil {
-				built.Failures = append(built.Failures, build.ObjectFailure(&o, describe(err)))
+				built.Failures = append(built.Failures, build.ObjectFailure(&o, withPosition(err)))
 				continue
 			}
-			if unset != nil {
-				r.UnsetVariables = append(r.UnsetVariables, describe(unset).Error())
+			if unsetErr != nil {
+				r.UnsetVariables = append(r.UnsetVariables, withPosition(unsetErr).Error())
 			}
 		}
 		built.Objects = append(built.Objects, o)
@@ -124,8 +124,8 @@ func substitute(r *build.Repository, v *variables, owner *build.Object, built *b
 }
 
 // substituteIn replaces the variables in one object, and leaves those with unknown values as written. An unset variable
-// without a default becomes empty, as before Flux 2.9; unset is then the error that later versions report.
-func (v *variables) substituteIn(o *build.Object) (unset, err error) {
+// without a default becomes empty, as before Flux 2.9; unsetErr is then the error that later versions report.
+func (v *variables) substituteIn(o *build.Object) (unsetErr, err error) {
 	if !hasDollar(o.Object) {
 		return nil, nil
 	}
@@ -133,14 +133,14 @@ func (v *variables) substituteIn(o *build.Object) (unset, err error) {
 	if err != nil {
 		return nil, err
 	}
-	text, unset := envsubst.Eval(string(raw), v.lookup(o, true))
-	if unset != nil {
+	text, unsetErr := envsubst.Eval(string(raw), v.lookup(o, true))
+	if unsetErr != nil {
 		if text, err = envsubst.Eval(string(raw), v.lookup(o, false)); err != nil {
 			return nil, err
 		}
 	}
 	if v.missing != "" {
-		unset = nil
+		unsetErr = nil
 	}
 	substituted := &unstructured.Unstructured{}
 	raw, err = yaml.YAMLToJSON([]byte(text))
@@ -150,7 +150,7 @@ func (v *variables) substituteIn(o *build.Object) (unset, err error) {
 	if err == nil {
 		o.Unstructured, o.Patches = substituted, slices.Concat(o.Patches, v.files)
 	}
-	return unset, err
+	return unsetErr, err
 }
 
 // lookup returns the variable resolver for envsubst. It records on the object which unknown variables were used.
@@ -165,8 +165,8 @@ func (v *variables) lookup(o *build.Object, strict bool) func(string) (string, b
 			unknown.Inputs = v.missingInputs
 		}
 		if unknown != nil {
-			known := cmp.Or(o.Unknown, &build.UnknownValues{Reason: unknown.Reason})
-			o.Unknown = &build.UnknownValues{Reason: known.Reason, Inputs: known.Inputs + unknown.Inputs}
+			previous := cmp.Or(o.Unknown, &build.UnknownValues{Reason: unknown.Reason})
+			o.Unknown = &build.UnknownValues{Reason: previous.Reason, Inputs: previous.Inputs + unknown.Inputs}
 		}
 		return strings.ReplaceAll(value, "\n", ""), defined || !strict
 	}

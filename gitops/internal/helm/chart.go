@@ -77,7 +77,7 @@ func chartFiles(r *build.Repository, s *source.Files, folder string, parents []s
 
 var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values\.(yaml|schema\.json)|(templates|charts|crds)/.*)$`)
 
-// useChartFiles marks the files that affect the chart's output as used. Helm also loads others, such as
+// markChartFilesUsed marks the files that affect the chart's output as used. Helm also loads others, such as
 // values-prod.yaml, which stay unmarked. If the chart reads .Files, any file except values files may affect it.
 func useChartFiles(r *build.Repository, folder string, files []*archive.BufferedFile) {
 	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })

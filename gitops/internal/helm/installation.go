@@ -163,7 +163,7 @@ func (in *Installation) capabilities() (*common.Capabilities, error) {
 	return &c, nil
 }
 
-// checkChart rejects a library chart, as helm install does. It moves unavailable dependencies to in.missing.
+// checkAndPruneDependencies rejects a library chart, and moves unavailable dependencies to in.missingDependencies.
 func (in *Installation) checkChart(c *chart.Chart) error {
 	if c.Metadata.Type == "library" {
 		return fmt.Errorf("%s is a library chart, which cannot be installed", c.Name())
@@ -194,14 +194,14 @@ func (in *Installation) objects(installed *chart.Chart, files map[string]string)
 		manifests = append(manifests, releaseutil.Manifest{Name: h.Path, Content: h.Manifest})
 	}
 	for i, m := range append(crds, manifests...) {
-		objects, failed := parseOutput(m)
+		objects, parseErr := parseOutput(m)
 		for j := range objects {
 			objects[j].Origin.Untracked = i < len(crds) || i >= len(crds)+len(manifests)-len(hooks) // A CRD or a hook.
 			if build.IsMetapilot(&objects[j]) || objects[j].GetKind() == "Namespace" {
 				in.tenantTemplates = append(in.tenantTemplates, m.Name)
 			}
 		}
-		all, err = append(all, objects...), errors.Join(err, failed)
+		all, err = append(all, objects...), errors.Join(err, parseErr)
 	}
 	return all, err
 }
@@ -228,7 +228,7 @@ func (in *Installation) homes() (homes []build.Home) {
 	return append(homes, in.Owner.Homes...)
 }
 
-// switchesOf returns the conditions and tags that turn a dependency on or off, with their values.
+// conditionsAndTagsOf returns the conditions and tags that turn a dependency on or off, with their values.
 func (in *Installation) switchesOf(d *chart.Dependency) (switches []any) {
 	paths := strings.Split(d.Condition, ",")
 	for _, tag := range d.Tags {

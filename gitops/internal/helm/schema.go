@@ -69,45 +69,45 @@ func leaves(e *jsonschema.ValidationError) (all []*jsonschema.ValidationError) {
 }
 
 // describe converts a schema violation to errors that name the file and line of the value.
-func (c *Chart) describe(e *jsonschema.ValidationError, layers []build.Layer) (all []error) {
+func (c *Chart) describe(e *jsonschema.ValidationError, layers []build.Layer) (errs []error) {
 	path := e.InstanceLocation
 	unknown, ok := e.ErrorKind.(*kind.AdditionalProperties)
 	if !ok {
-		problem := e.ErrorKind.LocalizedString(message.NewPrinter(language.English))
+		detail := e.ErrorKind.LocalizedString(message.NewPrinter(language.English))
 		if isUnquotedString(e.ErrorKind) {
-			problem += "; quote the value, because YAML reads on, off, yes and no as booleans"
+			detail += "; quote the value, because YAML reads on, off, yes and no as booleans"
 		}
-		return []error{fmt.Errorf("%s: %s: %s", locateInLayers(layers, path...), strings.Join(path, "."), problem)}
+		return []error{fmt.Errorf("%s: %s: %s", locateInLayers(layers, path...), strings.Join(path, "."), detail)}
 	}
 	for _, name := range unknown.Properties {
 		full := append(slices.Clone(path), name)
-		all = append(all, fmt.Errorf("%s: unknown value %s; valid keys: %s",
+		errs = append(errs, fmt.Errorf("%s: unknown value %s; valid keys: %s",
 			locateInLayers(layers, full...), strings.Join(full, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
 	}
-	return all
+	return errs
 }
 
 // isUnquotedString reports whether a boolean was found where a string is expected.
-func isUnquotedString(problem jsonschema.ErrorKind) bool {
-	switch k := problem.(type) {
+func isUnquotedString(errorKind jsonschema.ErrorKind) bool {
+	switch k := errorKind.(type) {
 	case *kind.Type:
 		return k.Got == "boolean" && slices.Contains(k.Want, "string")
 	case *kind.Enum:
-		_, is := k.Got.(bool)
-		return is
+		_, isBool := k.Got.(bool)
+		return isBool
 	}
 	return false
 }
 
 // allowed returns the property names of the subschema at a URL.
 func (c *Chart) allowed(url string) []string {
-	at := c.rawSchema
+	subschema := c.rawSchema
 	_, pointer, _ := strings.Cut(url, "#")
 	for _, step := range strings.FieldsFunc(pointer, func(r rune) bool { return r == '/' }) {
-		m, _ := at.(map[string]any)
-		at = m[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
+		m, _ := subschema.(map[string]any)
+		subschema = m[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
 	}
-	m, _ := at.(map[string]any)
+	m, _ := subschema.(map[string]any)
 	properties, _ := m["properties"].(map[string]any)
 	return slices.Sorted(maps.Keys(properties))
 }

@@ -45,20 +45,20 @@ func (in *Installation) BuildForFlux() build.Result {
 	return built
 }
 
-// upgradesAlike reports whether an upgrade renders the same objects as an install. If not, the cluster may have either.
+// renderUpgradeAndCompare reports whether an upgrade renders the same as an install. It records any call of lookup.
 func (in *Installation) upgradesAlike(install build.Result) bool {
 	if !anyTemplate(in.loaded, usesInstallOrUpgrade) {
 		return true
 	}
-	other := *in
-	other.upgrade, other.missing = true, nil
-	upgrade := other.Build()
-	in.calledLookup, in.tenantTemplates = other.calledLookup, other.tenantTemplates
+	asUpgrade := *in
+	asUpgrade.upgrade, asUpgrade.missing = true, nil
+	upgrade := asUpgrade.Build()
+	in.calledLookup, in.tenantTemplates = asUpgrade.calledLookup, asUpgrade.tenantTemplates
 	return len(install.Failures) == len(upgrade.Failures) &&
 		slices.EqualFunc(install.Objects, upgrade.Objects, func(a, b build.Object) bool { return reflect.DeepEqual(a.Object, b.Object) })
 }
 
-// stateDependence returns why the effect of an upgrade is unknown, or the empty string.
+// stateDependence returns how the chart's output depends on the live cluster or the release history, or "".
 func (in *Installation) stateDependence(objects []build.Object, upgradeMatchesInstall bool) string {
 	isUpgradeHook := func(o build.Object) bool {
 		return o.Origin.Untracked && build.IsMetapilot(&o) && strings.Contains(o.GetAnnotations()["helm.sh/hook"], "upgrade")

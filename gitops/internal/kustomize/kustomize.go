@@ -33,7 +33,7 @@ type Overlay struct {
 }
 
 // Build builds the kustomization of a folder, without the parts that cannot be rendered. The overlay may be nil.
-func Build(r *build.Repository, s *source.Files, folder string, change *Overlay) (built build.Result) {
+func Build(r *build.Repository, s *source.Files, folder string, overlay *Overlay) (built build.Result) {
 	file := s.KustomizationFile(s.Resolve(folder))
 	r.MarkUsed(file)
 	k, err := Read(s, file)
@@ -41,20 +41,20 @@ func Build(r *build.Repository, s *source.Files, folder string, change *Overlay)
 		built.Add(folder, nil, err)
 		return built
 	}
-	if change != nil {
-		change.Apply(k)
+	if overlay != nil {
+		overlay.Apply(k)
 	}
 	refs := ReferencesOf(s, file, k)
 	r.MarkUsed(refs.Names...)
-	if change != nil {
-		refs.patches = append(refs.patches, change.File)
+	if overlay != nil {
+		refs.patches = append(refs.patches, overlay.File)
 	}
 	objects, err := runChecked(r, refs, file, k)
 	if err != nil {
 		if refs.err == nil && len(refs.dropped) > 0 { // The kustomization may need a remote part or plugin that was left out.
 			err = build.NotRenderable(refs.dropped[0].Remedy, fmt.Errorf("%w; without it: %w", refs.dropped[0].Err, err))
-		} else if refs.err == nil && change != nil && len(Build(r, s, folder, nil).Failures) == 0 {
-			err = fmt.Errorf("%s: %s", change.File, strings.TrimPrefix(err.Error(), file+": ")) // Blame the overlay.
+		} else if refs.err == nil && overlay != nil && len(Build(r, s, folder, nil).Failures) == 0 {
+			err = fmt.Errorf("%s: %s", overlay.File, strings.TrimPrefix(err.Error(), file+": ")) // Blame the overlay.
 		}
 		return refs.failedBuild(folder, err)
 	}
@@ -218,7 +218,7 @@ func fromResource(res *resource.Resource) (*unstructured.Unstructured, error) {
 const indexAnnotation = "metapilot.io/render-index"
 
 // Transform applies an overlay to objects that are built already. Its references are relative to the folder.
-func Transform(r *build.Repository, s *source.Files, folder string, objects []build.Object, change *Overlay) ([]build.Object, error) {
+func Transform(r *build.Repository, s *source.Files, folder string, objects []build.Object, overlay *Overlay) ([]build.Object, error) {
 	const input = "metapilot-objects.yaml"
 	var text []byte
 	for i, o := range objects {
@@ -233,7 +233,7 @@ func Transform(r *build.Repository, s *source.Files, folder string, objects []bu
 	edited := *s
 	edited.Edits = build.Merged(s.Edits, map[string][]byte{path.Join(folder, input): text})
 	k := &types.Kustomization{Resources: []string{input}}
-	change.Apply(k)
+	overlay.Apply(k)
 	file := path.Join(folder, "kustomization.yaml")
 	refs := ReferencesOf(&edited, file, k)
 	for _, f := range refs.dropped {
@@ -241,20 +241,20 @@ func Transform(r *build.Repository, s *source.Files, folder string, objects []bu
 	}
 	r.MarkUsed(refs.Names...)
 	if refs.err != nil {
-		return nil, fmt.Errorf("%s: %w", change.File, refs.err)
+		return nil, fmt.Errorf("%s: %w", overlay.File, refs.err)
 	}
 	resources, err := runKustomize(refs, file, k)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %s", change.File, strings.TrimPrefix(err.Error(), file+": "))
+		return nil, fmt.Errorf("%s: %s", overlay.File, strings.TrimPrefix(err.Error(), file+": "))
 	}
 	transformed := make([]build.Object, len(resources))
 	for i, res := range resources {
 		u, err := fromResource(res)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", change.File, err)
+			return nil, fmt.Errorf("%s: %w", overlay.File, err)
 		}
-		o := unmark(u, objects, build.Object{Place: build.Place{File: change.File}, Entry: folder})
-		o.Patches = slices.Concat(o.Patches, refs.patches, []string{change.File})
+		o := unmark(u, objects, build.Object{Place: build.Place{File: overlay.File}, Entry: folder})
+		o.Patches = slices.Concat(o.Patches, refs.patches, []string{overlay.File})
 		transformed[i] = o
 	}
 	return transformed, nil

@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/manifest"
 )
 
-// drop records a part of a kustomization that is left out, and what it would be built from.
+// drop records a remote base, chart or plugin that is omitted from the build. inputs and paths detect changes to it.
 func (c *References) drop(file string, err error, inputs any, paths ...string) {
 	f := build.NewFailure(build.NotRenderable(build.CommitOutput, err))
 	f.Subject, f.File, f.Paths = c.Original(file), c.Original(file), paths
@@ -57,8 +57,8 @@ func (c *References) localize(file string, resources []string) (local []string) 
 				c.dropped[len(c.dropped)-1].Remedy = build.FetchRemote
 				continue
 			}
-			up := strings.Repeat("../", strings.Count(c.Full(file), "/"))
-			reference, c.rewritten = up+c.Full(name), true
+			toRepoRoot := strings.Repeat("../", strings.Count(c.Full(file), "/"))
+			reference, c.rewritten = toRepoRoot+c.Full(name), true
 		}
 		local = append(local, reference)
 	}
@@ -94,11 +94,11 @@ func remoteBase(s *source.Files, reference string) (string, error) {
 }
 
 // edited returns a view of the files in which the kustomizations are replaced by their edited versions.
-func (c *References) edited(top string) (*source.Files, error) {
+func (c *References) edited(rootFile string) (*source.Files, error) {
 	edited := *c.Files
 	edited.Edits = build.Merged(edited.Edits, nil)
 	for file, k := range c.all {
-		if file == top || c.rewritten {
+		if file == rootFile || c.rewritten {
 			// A kustomization must not be empty.
 			k.MetaData = &types.ObjectMeta{Name: "rendered"}
 			text, err := json.Marshal(k)
@@ -111,7 +111,7 @@ func (c *References) edited(top string) (*source.Files, error) {
 	return &edited, nil
 }
 
-// targetPatches gives each patch an explicit target if a resource was dropped. The patched object may be among the
+// addPatchTargets gives each patch an explicit target if a resource was dropped. The patched object may be among the
 // dropped ones, and kustomize only tolerates a patch that matches nothing if it has a target.
 func (c *References) targetPatches() {
 	for file, k := range c.all {
@@ -165,25 +165,25 @@ func (c *References) droppedFailure(folder string, built []build.Object) []build
 	if len(c.dropped) == 0 {
 		return nil
 	}
-	all := build.Failure{Entry: folder}
-	all.Key = "dropped"
-	all.Class, all.Remedy = rendered.NotRenderable, c.dropped[0].Remedy
-	all.Subject, all.File = c.dropped[0].Subject, c.dropped[0].File
-	all.Evidence = []string{} // Not nil, or it would later default to Paths, which include the patches.
+	merged := build.Failure{Entry: folder}
+	merged.Key = "dropped"
+	merged.Class, merged.Remedy = rendered.NotRenderable, c.dropped[0].Remedy
+	merged.Subject, merged.File = c.dropped[0].Subject, c.dropped[0].File
+	merged.Evidence = []string{} // Not nil, or it would later default to Paths, which include the patches.
 	for _, f := range c.dropped {
-		all.Err = errors.Join(all.Err, f.Err)
-		all.Inputs += f.Inputs
-		all.FailsReview, all.FailureHint = all.FailsReview || f.FailsReview, cmp.Or(all.FailureHint, f.FailureHint)
-		all.Paths, all.Evidence = append(all.Paths, f.Paths...), append(all.Evidence, f.Paths...)
+		merged.Err = errors.Join(merged.Err, f.Err)
+		merged.Inputs += f.Inputs
+		merged.FailsReview, merged.FailureHint = merged.FailsReview || f.FailsReview, cmp.Or(merged.FailureHint, f.FailureHint)
+		merged.Paths, merged.Evidence = append(merged.Paths, f.Paths...), append(merged.Evidence, f.Paths...)
 	}
-	all.Paths = append(all.Paths, c.patches...)
+	merged.Paths = append(merged.Paths, c.patches...)
 	mayTransform := c.lacksTransformer && slices.ContainsFunc(built, func(o build.Object) bool { return build.IsMetapilot(&o) })
 	matchesNothing := func(p metapilotPatch) bool { // The patched object must then be among the dropped parts.
 		name, err := regexp.Compile(p.name)
 		return err != nil || !slices.ContainsFunc(built, func(o build.Object) bool { return o.GetKind() == p.kind && name.MatchString(o.GetName()) })
 	}
-	all.FailsReview = all.FailsReview || mayTransform || slices.ContainsFunc(c.metapilotPatches, matchesNothing)
-	return []build.Failure{all}
+	merged.FailsReview = merged.FailsReview || mayTransform || slices.ContainsFunc(c.metapilotPatches, matchesNothing)
+	return []build.Failure{merged}
 }
 
 // files returns the files that the kustomization is built from.

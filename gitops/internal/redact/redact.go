@@ -106,7 +106,7 @@ func (m Mask) Objects(old, next *unstructured.Unstructured) (a, b *unstructured.
 	return m.object(old, next, before), m.object(next, old, after)
 }
 
-func (m Mask) object(o, other *unstructured.Unstructured, changed string) *unstructured.Unstructured {
+func (m Mask) object(o, other *unstructured.Unstructured, placeholder string) *unstructured.Unstructured {
 	if o == nil {
 		return nil
 	}
@@ -114,12 +114,12 @@ func (m Mask) object(o, other *unstructured.Unstructured, changed string) *unstr
 	if other != nil {
 		counterpart = other.Object
 	}
-	masked := &unstructured.Unstructured{Object: walker{m, changed}.fields(o.Object, counterpart, plain)}
+	masked := &unstructured.Unstructured{Object: walker{m, placeholder}.fields(o.Object, counterpart, plain)}
 	masked.SetGroupVersionKind(o.GroupVersionKind())
 	return masked
 }
 
-// context says which part of an object a value is in, which decides how the value is masked.
+// maskingMode says which part of an object a value is in, which decides how the value is masked.
 type context int
 
 const (
@@ -142,27 +142,27 @@ type walker struct {
 }
 
 // value masks a value. Other is what the other revision has in its place.
-func (w walker) value(value, other any, in context) any {
+func (w walker) value(value, other any, mode context) any {
 	switch v := value.(type) {
 	case nil:
 		return nil
 	case map[string]any:
-		return w.fields(v, other, in)
+		return w.fields(v, other, mode)
 	case []any:
 		others, _ := other.([]any)
 		others = append(slices.Clone(others), make([]any, len(v))...) // Pad it, because it may be shorter.
 		masked := make([]any, len(v))
 		for i := range v {
-			masked[i] = w.value(v[i], others[i], in)
+			masked[i] = w.value(v[i], others[i], mode)
 		}
 		return masked
 	case string:
-		mayBeCopyOfSecret := in == annotation && strings.ContainsAny(v, "{\n")
-		if in != secretData && !mayBeCopyOfSecret && !embeddedSecret.MatchString(v) {
+		mayBeCopyOfSecret := mode == annotation && strings.ContainsAny(v, "{\n")
+		if mode != secretData && !mayBeCopyOfSecret && !embeddedSecret.MatchString(v) {
 			return w.Text(v)
 		}
 	default:
-		if in != secretData {
+		if mode != secretData {
 			return v
 		}
 	}
@@ -172,26 +172,26 @@ func (w walker) value(value, other any, in context) any {
 	return w.changed
 }
 
-func (w walker) fields(fields map[string]any, other any, in context) map[string]any {
+func (w walker) fields(fields map[string]any, other any, mode context) map[string]any {
 	others, _ := other.(map[string]any)
 	masked := make(map[string]any, len(fields))
 	for key, value := range fields {
-		masked[key] = w.value(value, others[key], contextOf(fields, key, in))
+		masked[key] = w.value(value, others[key], contextOf(fields, key, mode))
 	}
 	return masked
 }
 
-func contextOf(fields map[string]any, key string, in context) context {
+func contextOf(fields map[string]any, key string, mode context) context {
 	target, _ := fields["target"].(map[string]any)
 	_, isText := fields[key].(string)
 	switch isSecret := fields["kind"] == "Secret"; {
-	case in == secretData, key == "stringData", isSecret && key == "data", key == "patch" && target["kind"] == "Secret",
-		in == helmValues && isText && credentialKey.MatchString(key):
+	case mode == secretData, key == "stringData", isSecret && key == "data", key == "patch" && target["kind"] == "Secret",
+		mode == helmValues && isText && credentialKey.MatchString(key):
 		return secretData
 	case isSecret && key == "metadata":
 		return annotation
 	case key == "values" || key == "valuesObject":
 		return helmValues
 	}
-	return in
+	return mode
 }

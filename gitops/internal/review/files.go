@@ -97,7 +97,7 @@ func (v *reviewer) checkUnreadFile(name string) {
 	}
 }
 
-// consumerOf returns the file or chart through which an unread file may reach Metapilot's objects, or the empty string.
+// consumerOf returns the file or chart with Metapilot's objects that may use a file which rendering never read, or "".
 func (r Revision) consumerOf(name string) string {
 	chart := r.repo.ChartOf(name)
 	switch {
@@ -112,7 +112,7 @@ func (r Revision) consumerOf(name string) string {
 	case chart != "":
 		return ""
 	}
-	// Nothing is known about the inputs of a template that another tool fills in.
+	// If another tool fills in a template with tenants, its inputs are unknown, so this file may be one of them.
 	for _, template := range r.unownedTenantFiles() {
 		if r.repo.ChartOf(template) != "" || len(r.objectsIn(template)) == 0 {
 			return template

@@ -97,7 +97,7 @@ func (g *DependencyGraph) IncludesMetapilotObjects(names ...string) bool {
 // Inputs returns the names, followed by all files that they include, directly or indirectly.
 func (g *DependencyGraph) Inputs(names ...string) []string { return closure(names, g.includes) }
 
-// closure returns the start names, followed by all names that can be reached from them along the edges.
+// reachableFrom returns the start names, followed by all names that can be reached from them along the edges.
 func closure(start []string, edges ...func(string) []string) []string {
 	all, seen := slices.Clone(start), map[string]bool{}
 	for i := 0; i < len(all); i++ {
@@ -153,7 +153,7 @@ func (g *DependencyGraph) referencesIn(file string, reference *regexp.Regexp) (n
 	return names
 }
 
-// findDeploys returns what the owners in a file would read. For a template or another tool's file, every path counts.
+// findDeploys returns what a file's Flux and Argo CD objects would read. For a non-manifest, it returns all its paths.
 func (g *DependencyGraph) findDeploys(name string) (names []string) {
 	r, objects := g.repo, g.objectsIn(name)
 	for i := range objects {
@@ -205,7 +205,7 @@ func (g *DependencyGraph) findNamespaces() map[string]bool {
 	return namespaces
 }
 
-// findUnownedTenantFiles returns the files that define tenants, but that no known owner renders.
+// findUnownedTenantFiles returns the files that define tenants, but that no known Flux or Argo CD object applies.
 func (g *DependencyGraph) findUnownedTenantFiles() []string {
 	r, ownerless := g.repo, map[string]bool{}
 	for _, o := range rendered.Objects(g.cells()) {

@@ -15,8 +15,8 @@ func (v *reviewer) findMoved() map[string]bool {
 	before, after, moved := old.definitions(v.changed), next.definitions(v.changed), map[string]bool{}
 	for key, files := range before {
 		for _, name := range files {
-			stays := slices.ContainsFunc(after[key], func(other string) bool { return path.Dir(other) == path.Dir(name) })
-			if len(after[key]) > 0 && !stays {
+			staysInFolder := slices.ContainsFunc(after[key], func(other string) bool { return path.Dir(other) == path.Dir(name) })
+			if len(after[key]) > 0 && !staysInFolder {
 				moved[name] = true
 			}
 		}
@@ -32,7 +32,7 @@ func (v *reviewer) findMoved() map[string]bool {
 	return moved
 }
 
-// definitions returns, for each of Metapilot's objects, the files that have it.
+// filesByObject maps the identity of each Metapilot object in the named files to the files that define it.
 func (r Revision) definitions(names []string) map[string][]string {
 	files := map[string][]string{}
 	for _, name := range names {
@@ -45,19 +45,19 @@ func (r Revision) definitions(names []string) map[string][]string {
 	return files
 }
 
-// movesFrom reports whether Metapilot's objects move out of a folder that an unrendered owner deploys. Their manifests
-// do not show whether the move changes their owner or their cluster.
+// movesFrom reports whether Metapilot's objects move out of a folder that an unrendered Flux or Argo CD object deploys.
+// Such a move needs a review, because the manifests do not show whether the objects end up in another cluster.
 func (v *reviewer) movesFrom(part *rendered.UnrenderedPart) bool {
 	return len(v.moved) > 0 && slices.ContainsFunc(v.before.Inputs(part.Deploys...), func(name string) bool { return v.moved[name] })
 }
 
 // isRenamed reports whether the change only renames a rendered file to or from this name, such as a.yaml.off.
 func (v *reviewer) isRenamed(name string) bool {
-	with, without := v.before, v.after
-	if !with.repo.Exists(name) {
-		with, without = without, with
+	withFile, withoutFile := v.before, v.after
+	if !withFile.repo.Exists(name) {
+		withFile, withoutFile = withoutFile, withFile
 	}
-	return !without.repo.Exists(name) && slices.ContainsFunc(v.changed, func(other string) bool {
-		return without.isRendered(other) && !with.repo.Exists(other) && bytes.Equal(with.repo.Text(name), without.repo.Text(other))
+	return !withoutFile.repo.Exists(name) && slices.ContainsFunc(v.changed, func(other string) bool {
+		return withoutFile.isRendered(other) && !withFile.repo.Exists(other) && bytes.Equal(withFile.repo.Text(name), withoutFile.repo.Text(other))
 	})
 }

@@ -75,11 +75,11 @@ func (v *reviewer) unsimulatedChange(o, next *rendered.Object) string {
 
 func (r Revision) deploysMetapilotObjects(owner *rendered.Object) bool {
 	return slices.ContainsFunc(r.objects(), func(o *rendered.Object) bool {
-		at := o.Owner
-		for at != nil && (at.Key != owner.Key || at.Cluster.Name != owner.Cluster.Name) {
-			at = at.Owner
+		ancestor := o.Owner
+		for ancestor != nil && (ancestor.Key != owner.Key || ancestor.Cluster.Name != owner.Cluster.Name) {
+			ancestor = ancestor.Owner
 		}
-		return at != nil && o.IsMetapilot()
+		return ancestor != nil && o.IsMetapilot()
 	})
 }
 
@@ -106,14 +106,14 @@ func (r Revision) delegatedContent(o *rendered.Object) any {
 
 // pathsInThisRepo returns the path fields in a value, provided that the value also contains the URL of this repository.
 func (r Revision) pathsInThisRepo(content any) (paths []string) {
-	own := false
+	hasRepoURL := false
 	build.VisitStrings("", content, func(field, value string) {
-		own = own || slices.Contains(r.repo.OwnURLs, source.NormalURL(value))
+		hasRepoURL = hasRepoURL || slices.Contains(r.repo.OwnURLs, source.NormalURL(value))
 		if (strings.HasSuffix(field, ".path") || strings.HasSuffix(field, ".paths")) && !path.IsAbs(value) && !strings.HasPrefix(field, ".template.") {
 			paths = append(paths, r.repo.FromRoot(build.ToPattern(value)))
 		}
 	})
-	if !own {
+	if !hasRepoURL {
 		return nil
 	}
 	return paths

@@ -77,8 +77,8 @@ func (v *reviewer) isChanged(name string) bool {
 	return found
 }
 
-func (v *reviewer) inEither(holds func(Revision) bool) bool {
-	return holds(v.before) || holds(v.after)
+func (v *reviewer) inEither(predicate func(Revision) bool) bool {
+	return predicate(v.before) || predicate(v.after)
 }
 
 // addFinding records a finding, unless it is a duplicate or the user has excluded its file.

@@ -136,14 +136,14 @@ func (v *reviewer) touchesFiles(r Revision, part *rendered.UnrenderedPart) bool 
 // needsNoReview reports whether a file that an unrendered part deploys needs no further review. That is so if the file
 // is already rendered as the part's owner would render it, or if its chart or folder has none of Metapilot's objects.
 func (r Revision) needsNoReview(part *rendered.UnrenderedPart, name string) bool {
-	builtWith, asWritten := name, r.hasRead(name)
+	buildRoot, renderedAsWritten := name, r.hasRead(name)
 	switch chart := r.repo.ChartOf(name); {
 	case chart != "":
-		builtWith, asWritten = chart, asWritten && r.guessedOutput(chart) != ""
+		buildRoot, renderedAsWritten = chart, renderedAsWritten && r.guessedOutput(chart) != ""
 	case len(r.objectsIn(name)) == 0 && !source.IsKustomizationFile(name) && path.Dir(name) != ".": // A patch, or parameters.
-		builtWith = path.Dir(name)
+		buildRoot = path.Dir(name)
 	}
-	return asWritten && !part.Transforms || !r.IncludesMetapilotObjects(builtWith)
+	return renderedAsWritten && !part.Transforms || !r.IncludesMetapilotObjects(buildRoot)
 }
 
 // findingOf describes an unrendered part that the change touches. If the part may hold Metapilot's objects, it sets
@@ -192,18 +192,18 @@ func (change *partChange) deletesRemote() bool {
 		(change.old.Remedy == build.FetchRemote || slices.Contains(change.old.Evidence, build.UnownedTenantFiles))
 }
 
-// tenantMark matches the kinds of a tenant and Kubernetes versions.
+// tenantKindOrVersion matches the kinds TenantCluster and EtcdCluster, and Kubernetes versions from v1.33 on.
 var tenantMark = regexp.MustCompile(`TenantCluster|EtcdCluster|\bv1\.(3[3-9]|[4-9]\d)\.\d+`)
 
-// repairs reports whether the change corrects invalid files and, judging by their text, keeps all tenants and
-// their versions. Such a change must pass, or a broken branch could never be repaired.
+// onlyRepairsInvalidFiles reports whether the change corrects invalid files and, judging by their text, keeps all
+// tenants and their versions. Such a change must pass, or a broken branch could never be repaired.
 func (v *reviewer) repairs(change *partChange) bool {
 	old, next := v.before, v.after
 	losesTenants := func(name string) bool {
 		before, after := old.repo.Text(name), next.repo.Text(name)
-		dropped := old.hasRead(name) && !next.hasRead(name)
-		return old.repo.Exists(name) && !next.repo.Exists(name) || slices.ContainsFunc(tenantMark.FindAll(before, -1), func(mark []byte) bool {
-			return dropped || bytes.Count(after, mark) < bytes.Count(before, mark)
+		noLongerRead := old.hasRead(name) && !next.hasRead(name)
+		return old.repo.Exists(name) && !next.repo.Exists(name) || slices.ContainsFunc(tenantMark.FindAll(before, -1), func(match []byte) bool {
+			return noLongerRead || bytes.Count(after, match) < bytes.Count(before, match)
 		})
 	}
 	return change.old.Class == rendered.InvalidFiles && next.rendersMetapilotIn(change.old.Scopes[0]) &&

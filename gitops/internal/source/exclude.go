@@ -34,28 +34,28 @@ func (s *Files) Exclusions() func(name string, isDir bool) bool {
 // WithSourceIgnore hides the files that Flux leaves out of a GitRepository's artifact: the ignored ones, and
 // symbolic links. Rules is its spec.ignore.
 func (s *Files) WithSourceIgnore(rules string) *Files {
-	top := ""
+	rootPrefix := ""
 	if s.Root != "" {
-		top = s.Full(s.Root) + "/"
+		rootPrefix = s.Full(s.Root) + "/"
 	}
 	patterns := map[string][]gitignore.Pattern{}
 	patternsOf := func(domain []string) []gitignore.Pattern {
 		folder := path.Join(domain...)
 		if _, known := patterns[folder]; !known {
-			text, _ := s.ReadBytes(s.Relative(path.Join(top, folder, sourceignore.IgnoreFile))) // Most folders have none.
+			text, _ := s.ReadBytes(s.Relative(path.Join(rootPrefix, folder, sourceignore.IgnoreFile))) // Most folders have none.
 			patterns[folder] = sourceignore.ReadPatterns(strings.NewReader(string(text)), domain)
 		}
 		return patterns[folder]
 	}
 	vcs, defaults := sourceignore.VCSPatterns(nil), sourceignore.NewDefaultMatcher(nil, nil)
-	own := sourceignore.ReadPatterns(strings.NewReader(rules), nil)
+	specPatterns := sourceignore.ReadPatterns(strings.NewReader(rules), nil)
 	// Flux applies its defaults, such as *.png and .github/, only if the whole repository has no rule of its own.
-	hasRules := sync.OnceValue(func() bool { return len(own) > 0 || s.hasIgnoreRules(path.Clean(top)) })
+	hasRules := sync.OnceValue(func() bool { return len(specPatterns) > 0 || s.hasIgnoreRules(path.Clean(rootPrefix)) })
 	filtered := *s
 	filtered.Filter = "flux " + rules
 	filtered.Ignored = func(name string, isDir bool) bool {
-		inside, found := strings.CutPrefix(s.Full(name), top)
-		if !found || Within(inside, vfs.MountFolder) { // Remote bases and dependencies are not part of the artifact.
+		artifactPath, found := strings.CutPrefix(s.Full(name), rootPrefix)
+		if !found || Within(artifactPath, vfs.MountFolder) { // Remote bases and dependencies are not part of the artifact.
 			return false
 		}
 		if s.isLinked(name) {
@@ -64,12 +64,12 @@ func (s *Files) WithSourceIgnore(rules string) *Files {
 		if isDir { // A later rule may include a file below an excluded folder.
 			return false
 		}
-		steps := strings.Split(inside, "/")
+		steps := strings.Split(artifactPath, "/")
 		all := slices.Clone(vcs)
 		for i := range steps {
 			all = append(all, patternsOf(steps[:i:i])...)
 		}
-		return sourceignore.NewMatcher(append(all, own...)).Match(steps, false) || defaults.Match(steps, false) && !hasRules()
+		return sourceignore.NewMatcher(append(all, specPatterns...)).Match(steps, false) || defaults.Match(steps, false) && !hasRules()
 	}
 	return &filtered
 }

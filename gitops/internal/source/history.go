@@ -9,13 +9,13 @@ import (
 )
 
 // AtLastChange returns the latest commit up to this one that changes a matching line of a file, and its files.
-func (s *Files) AtLastChange(ctx context.Context, name, line string) (commit string, files *Files, err error) {
+func (s *Files) AtLastChange(ctx context.Context, name, linePattern string) (commit string, files *Files, err error) {
 	if s.git == nil || s.git.Commit == "" {
 		return "", nil, errors.New("the revision is not a commit")
 	}
 	tree := *s.git
 	out, err := Git(ctx, tree.Checkout, "log", "-1", "--first-parent", "-m", "--no-patch", "--no-show-signature", "--format=%H %P",
-		"-G"+line, tree.Commit, "--", ":(literal)"+s.Full(name))
+		"-G"+linePattern, tree.Commit, "--", ":(literal)"+s.Full(name))
 	if err != nil {
 		return "", nil, err
 	}

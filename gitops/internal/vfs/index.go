@@ -51,15 +51,15 @@ func (x *Index) Add(name string, mode fs.FileMode, content Content) {
 
 // find returns the entry of a name. It follows up to 40 symbolic links, as Linux does.
 func (x *Index) find(op, name string) (*entry, error) {
-	at := name
-	for links := 0; fs.ValidPath(at) && links < 40; links++ {
-		known := at
-		for x.entries[known] == nil {
-			known = path.Dir(known)
+	current := name
+	for links := 0; fs.ValidPath(current) && links < 40; links++ {
+		existingPrefix := current
+		for x.entries[existingPrefix] == nil {
+			existingPrefix = path.Dir(existingPrefix)
 		}
-		e := x.entries[known]
+		e := x.entries[existingPrefix]
 		if e.mode&fs.ModeSymlink == 0 {
-			if known == at {
+			if existingPrefix == current {
 				return e, nil
 			}
 			break
@@ -68,7 +68,7 @@ func (x *Index) find(op, name string) (*entry, error) {
 		if err != nil || path.IsAbs(string(target)) {
 			return nil, &fs.PathError{Op: op, Path: name, Err: cmp.Or(err, fs.ErrNotExist)}
 		}
-		at = path.Join(path.Dir(known), string(target), strings.TrimPrefix(at, known))
+		current = path.Join(path.Dir(existingPrefix), string(target), strings.TrimPrefix(current, existingPrefix))
 	}
 	return nil, &fs.PathError{Op: op, Path: name, Err: fs.ErrNotExist}
 }

@@ -83,11 +83,11 @@ func WorkloadOf(component string) string {
 }
 
 // Namespace returns the namespace of the pods, given those of the TenantCluster and of its control plane.
-func (c Component) Namespace(fleet, tenant string) string {
+func (c Component) Namespace(fleetNamespace, controlPlaneNamespace string) string {
 	if c.Backup != "" {
-		return fleet
+		return fleetNamespace
 	}
-	return tenant
+	return controlPlaneNamespace
 }
 
 // Selector selects the pods in their namespace.

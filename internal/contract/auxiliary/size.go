@@ -26,7 +26,7 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 	default: // an etcd gateway
 		limit.Set(etcdGatewayLimit)
 	}
-	if memoryLimit != nil && (!c.Extra || memoryLimit.Value() >= MinExtraMemory) { // The tenant reports a limit that is too low.
+	if memoryLimit != nil && (!c.Extra || memoryLimit.Value() >= MinExtraMemory) { // Ignore a limit that is too low.
 		limit = memoryLimit
 	}
 	return capRequests(corev1.ResourceRequirements{

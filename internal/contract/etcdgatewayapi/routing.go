@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Routing sends keys to other clusters and pauses writes. To move a prefix, wait for all replicas after each step:
+// Routing sends key prefixes to other etcd clusters (backends), and pauses writes with fences. To move a prefix:
 //
-//  1. Add the backend, and a fence. Replicas report the fence as Drained.
+//  1. Add the backend and a fence. Replicas report it as Drained. Wait for all replicas after this and every step.
 //  2. Set PauseReads, so that no client sees a later revision of the old backend. Then copy the last writes.
 //  3. Set Committed, with the Route. Go on only if all replicas report Committed and not Lifted, and do so before the
 //     deadline. Otherwise remove the fence: nothing has moved.
@@ -84,14 +84,14 @@ const (
 // Move returns the routing with a new route, which replaces the routes to next.Previous.Backend below its prefix, such
 // as one left by a rolled-back split. It inherits their MinRevision, so clients with older revisions still list again.
 func (r Routing) Move(next Route) Routing {
-	from, sameHistory := next.Previous.Backend, next.MinRevision == 0
+	source, sameHistory := next.Previous.Backend, next.MinRevision == 0
 	var routes []Route
 	for _, old := range r.Routes {
-		covered := old.Backend == from && strings.HasPrefix(old.Prefix, next.Prefix)
-		if covered || old.Backend == from && strings.HasPrefix(next.Prefix, old.Prefix) {
+		replaced := old.Backend == source && strings.HasPrefix(old.Prefix, next.Prefix)
+		if replaced || old.Backend == source && strings.HasPrefix(next.Prefix, old.Prefix) {
 			next.Previous.MinRevision = max(next.Previous.MinRevision, old.MinRevision)
 		}
-		if covered {
+		if replaced {
 			next.MinRevision = max(next.MinRevision, old.MinRevision)
 		} else {
 			routes = append(routes, old)

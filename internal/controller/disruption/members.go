@@ -17,7 +17,7 @@ type Member struct {
 	Leader   bool
 	Ending   bool // its pod is terminating or missing
 
-	// Only Rescues reads these.
+	// Only MembersToRescue reads these.
 	Ready bool // its pod is ready, whether or not it could be probed
 	Stuck bool // it runs, but cannot become ready without a restart
 }
@@ -62,18 +62,18 @@ func (r Running) Next(op Operation, members []Member) Step {
 	return step
 }
 
-// Rescues returns the outdated members that serve no clients, which may all be restarted at once. If quorum is set, a
-// stuck member may still be voting, so it is included only if its restart cannot break the quorum.
-func (r Running) Rescues(members []Member, quorum bool) (names []string) {
+// MembersToRescue returns the outdated members that serve no clients, which may all be restarted at once. With
+// protectQuorum, a stuck member may still be voting, so it is included only if its restart cannot break the quorum.
+func (r Running) Rescues(members []Member, protectQuorum bool) (names []string) {
 	for _, m := range members {
-		if m.Outdated && (m.Broken || m.Stuck && (!quorum || isDispensable(m, members))) && r.Wait(Rescue) == "" {
+		if m.Outdated && (m.Broken || m.Stuck && (!protectQuorum || isDispensable(m, members))) && r.Wait(Rescue) == "" {
 			names = append(names, m.Name)
 		}
 	}
 	return names
 }
 
-// isDispensable reports whether a stuck member may be restarted, which it may if the ready members are a majority. If
+// canRestartStuckMember reports whether a stuck member may be restarted: it may if the ready members are a majority. If
 // none is ready, quorum is already lost, and stuck members are restarted one at a time, in the order of their names.
 func isDispensable(stuck Member, members []Member) bool {
 	ready, isNext := 0, true

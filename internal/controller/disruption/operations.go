@@ -78,8 +78,8 @@ var Table = []Rule{
 	{Cleanup, []Operation{Membership, Defragmentation, Rollout}},
 }
 
-// Running describes the operations that are under way, each as a noun phrase. A caller can add to it, but cannot take
-// an operation out. The zero value has none.
+// Running is the set of operations in progress, each with a description for messages, such as "the tenant's upgrade".
+// Callers can add operations, but cannot remove any. The zero value is empty.
 type Running struct{ operations descriptions }
 
 type descriptions map[Operation]string
@@ -108,7 +108,7 @@ func (r Running) Blocker(op Operation) string {
 	return ""
 }
 
-// Wait is Blocker as a status message.
+// WaitMessage returns a status message that names what op is waiting for, or "" if op may start.
 func (r Running) Wait(op Operation) string {
 	if blocker := r.Blocker(op); blocker != "" {
 		return "waiting for " + blocker + " to end"

@@ -34,11 +34,11 @@ type connectionsKey struct{}
 
 // Connect calls open, except that a periodic check reuses its connection of that name. Call done after using it.
 func Connect[C any](ctx context.Context, name string, open func() (C, func(), error)) (_ C, done func(), _ error) {
-	kept, inCheck := ctx.Value(connectionsKey{}).(*connections)
-	if !inCheck {
+	pool, inPeriodicCheck := ctx.Value(connectionsKey{}).(*connections)
+	if !inPeriodicCheck {
 		return open()
 	}
-	c, found := kept.take(name)
+	c, found := pool.take(name)
 	if !found {
 		client, closeClient, err := open()
 		if err != nil {
@@ -46,7 +46,7 @@ func Connect[C any](ctx context.Context, name string, open func() (C, func(), er
 		}
 		c = connection{client, closeClient, time.Now().Add(maxConnectionAge - rand.N(maxConnectionAge/2))}
 	}
-	return c.client.(C), func() { kept.put(name, c) }, nil
+	return c.client.(C), func() { pool.put(name, c) }, nil
 }
 
 func (k *connections) take(name string) (connection, bool) {
@@ -68,7 +68,7 @@ func (k *connections) take(name string) (connection, bool) {
 func (k *connections) put(name string, c connection) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if _, taken := k.byName[name]; taken || openConnections.Load() >= maxOpenConnections {
+	if _, exists := k.byName[name]; exists || openConnections.Load() >= maxOpenConnections {
 		c.close()
 		return
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// stepPriority makes workers finish reconciles before they start new ones, so that observations do not go stale.
+// stepPriority is the queue priority of the second half of a reconcile (a Step), so that it runs before new reconciles.
 const stepPriority = 100
 
 // Options describe a controller.
@@ -113,7 +113,7 @@ func (s *scheduler) end(o *object) {
 	}
 }
 
-// object returns the state of an object, and creates it if necessary. The caller holds s.mu.
+// getOrCreateObject returns the state of an object, and creates it if necessary. The caller holds s.mu.
 func (s *scheduler) object(request reconcile.Request) *object {
 	if s.objects[request] == nil {
 		s.objects[request] = &object{scheduler: s, request: request}

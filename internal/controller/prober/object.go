@@ -12,10 +12,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// maxObservationAge is how long an observation may wait for a worker. After that, the reconcile starts again.
+// maxObservationAge is how long the result of Observe may wait for a worker. After that, the reconcile starts again.
 const maxObservationAge = 10 * time.Second
 
-// Step is the second half of a reconcile, which a worker runs after the observation.
+// Step is the second half of a reconcile. A worker runs it after the network requests (the observation) have ended.
 type Step func(context.Context) (reconcile.Result, error)
 
 // Done is the step of a reconcile that has nothing more to do.
@@ -81,7 +81,7 @@ func PollWhileUnchanged(ctx context.Context, period time.Duration, unchanged fun
 	return reconcile.Result{}
 }
 
-// stop drops the pending observation, Step and check. Like schedule and scheduleCheck, it needs scheduler.mu held.
+// dropPendingWork drops the pending observation, Step and check. The caller holds scheduler.mu, as for schedule.
 func (o *object) stop() {
 	o.ctx, o.observe, o.step, o.check = nil, nil, nil, nil
 	o.connections.close()
@@ -117,12 +117,12 @@ func (o *object) probe() {
 	s := o.scheduler
 	s.mu.Lock()
 	ctx, observe, check := o.ctx, o.observe, o.check
-	due := !o.reconciling && !o.probing && (observe != nil || check != nil && !o.changed) && ctx.Err() == nil
-	if due {
+	shouldRun := !o.reconciling && !o.probing && (observe != nil || check != nil && !o.changed) && ctx.Err() == nil
+	if shouldRun {
 		o.probing, o.urgent, o.observe = true, false, nil
 	}
 	s.mu.Unlock()
-	if !due {
+	if !shouldRun {
 		return
 	}
 	leave, ok := s.Gate.Enter(ctx, o.request.NamespacedName)

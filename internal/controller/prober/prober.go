@@ -6,8 +6,8 @@
 //
 // Poll combines the two.
 //
-// The prober starts a limited number of probes a second: first for objects with an event, then periodic ones. Objects
-// whose last probe was slow share a few slots of their own, so that an outage neither delays nor floods anything.
+// Each such call is a probe. Probes are rate-limited, and those caused by an event run before periodic ones. Objects
+// whose last probe was slow use a separate queue with low concurrency, so that an outage does not delay the others.
 package prober
 
 import (
@@ -24,10 +24,10 @@ import (
 const (
 	// DefaultRate is enough for 3,000 exposed tenants with workers and a backup.
 	DefaultRate = 500
-	// A probe holds a slot of its lane until it ends, or for slotTimeout. An observation that no event caused, such as
-	// after startup, also waits for the meta cluster's API server, so it holds the slot for routineSlotTimeout.
+	// Slots limit a queue's concurrency. A probe holds one until it ends, or for slotTimeout. An Observe call that no
+	// event caused, as after startup, also waits for the meta cluster's API server, so it gets routineSlotTimeout.
 	slotTimeout, routineSlotTimeout = 200 * time.Millisecond, time.Second
-	// The slow lane is for objects whose last probe took longer than slowProbe, which is below every timeout.
+	// The slow queue is for objects whose last probe took longer than slowProbe, which is below every timeout.
 	fastSlots, slowSlots, slowProbe = 32, 8, 1500 * time.Millisecond
 )
 
@@ -53,9 +53,9 @@ func lanes() (fast, slow lane) {
 func SetRate(perSecond int) { probeLimiter.SetLimit(rate.Limit(perSecond)) }
 
 func dispatch(queue lane, slots int) {
-	taken := make(chan struct{}, slots)
+	semaphore := make(chan struct{}, slots)
 	for {
-		taken <- struct{}{}
+		semaphore <- struct{}{}
 		o, _ := queue.Get()
 		_ = probeLimiter.Wait(context.Background()) // It fails only for a context that ends.
 		timeout, done := o.slotTimeout(), make(chan struct{})
@@ -66,7 +66,7 @@ func dispatch(queue lane, slots int) {
 		}()
 		go func() {
 			holdSlot(done, timeout)
-			<-taken
+			<-semaphore
 		}()
 	}
 }
@@ -80,9 +80,9 @@ func holdSlot(done <-chan struct{}, timeout time.Duration) {
 			return
 		case <-time.After(timeout):
 		}
-		waiting := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
-		metrics.Read(waiting)
-		if waiting[0].Value.Uint64() <= uint64(runtime.GOMAXPROCS(0)) {
+		runnable := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
+		metrics.Read(runnable)
+		if runnable[0].Value.Uint64() <= uint64(runtime.GOMAXPROCS(0)) {
 			return
 		}
 		timeout = slotTimeout / 4

@@ -16,7 +16,7 @@ var sharedObjects = cache.NewExpiring()
 
 // Shared wraps an uncached reader of objects that many tenants may refer to. Periodic checks share its results for a
 // few seconds, whereas reconciles always read from the API server.
-func Shared(direct client.Reader) client.Reader { return sharedReader{direct} }
+func Shared(apiReader client.Reader) client.Reader { return sharedReader{apiReader} }
 
 type sharedReader struct{ client.Reader }
 

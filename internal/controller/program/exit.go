@@ -13,7 +13,7 @@ import (
 // errVersionRequested ends flag parsing for --version, as pflag.ErrHelp does for --help.
 var errVersionRequested = errors.New("version requested")
 
-// ExitCode prints the outcome of parsing flags and running the named program, and returns its exit code.
+// ExitCode prints the outcome of parsing flags and running the named controller, and returns its exit code.
 func ExitCode(name string, err error, stdout, stderr io.Writer) int {
 	switch {
 	case errors.Is(err, errVersionRequested):

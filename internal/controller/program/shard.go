@@ -22,7 +22,7 @@ type sharding struct {
 	shard  *shard.Shard
 }
 
-// RegisterShard adds --watch-label-selector. A program that does not cache whole TenantClusters sets metadataOnly.
+// RegisterShard adds --watch-label-selector. A controller that does not cache whole TenantClusters sets metadataOnly.
 func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool, rules []shard.CacheRule) {
 	f.StringVar(&o.sharding.text, "watch-label-selector", "",
 		"Label selector for the TenantClusters of this shard, such as metapilot.io/shard=a. Each selector has a leader of "+

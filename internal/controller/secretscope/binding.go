@@ -79,13 +79,13 @@ func (b binder) grant(ctx context.Context, namespace string) error {
 
 // awaitAccess waits for the authorizer, which reads RoleBindings from a cache.
 func (b binder) awaitAccess(ctx context.Context, namespace string) error {
-	var last error
+	var lastErr error
 	backoff := wait.Backoff{Duration: 10 * time.Millisecond, Factor: 2, Steps: 10}
 	err := wait.ExponentialBackoffWithContext(ctx, backoff, func(ctx context.Context) (bool, error) {
-		last = b.direct.List(ctx, &corev1.SecretList{}, client.InNamespace(namespace), client.Limit(1))
-		return !apierrors.IsForbidden(last), nil
+		lastErr = b.direct.List(ctx, &corev1.SecretList{}, client.InNamespace(namespace), client.Limit(1))
+		return !apierrors.IsForbidden(lastErr), nil
 	})
-	return cmp.Or(last, err)
+	return cmp.Or(lastErr, err)
 }
 
 func (b binder) revoke(ctx context.Context, binding *rbacv1.RoleBinding) error {
@@ -109,9 +109,9 @@ func (b binder) revokeAll(ctx context.Context) error {
 		}
 		return err
 	}
-	var problem error
+	var errs error
 	for i := range list.Items {
-		problem = errors.Join(problem, b.revoke(ctx, &list.Items[i]))
+		errs = errors.Join(errs, b.revoke(ctx, &list.Items[i]))
 	}
-	return problem
+	return errs
 }

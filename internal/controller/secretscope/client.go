@@ -13,9 +13,9 @@ import (
 // namespace has no RoleBinding, so its Forbidden becomes the NotFound that cluster-wide access would return.
 func (b binder) withAccess(ctx context.Context, key client.ObjectKey, object any, request func() error) error {
 	err := request()
-	_, one := object.(*corev1.Secret)
-	_, many := object.(*corev1.SecretList)
-	if !one && !many || key.Namespace == "" || !apierrors.IsForbidden(err) {
+	_, isSecret := object.(*corev1.Secret)
+	_, isSecretList := object.(*corev1.SecretList)
+	if !isSecret && !isSecretList || key.Namespace == "" || !apierrors.IsForbidden(err) {
 		return err
 	}
 	switch err := b.grant(ctx, key.Namespace); {
@@ -23,13 +23,13 @@ func (b binder) withAccess(ctx context.Context, key client.ObjectKey, object any
 		return request()
 	case !errors.Is(err, errNoNamespace):
 		return err
-	case many:
+	case isSecretList:
 		return nil
 	}
 	return secretNotFound(key.Name)
 }
 
-// directReader reads from the API server.
+// scopedAPIReader reads from the API server, and creates the RoleBinding if access to Secrets is forbidden.
 type directReader struct{ binder binder }
 
 func (r directReader) Get(ctx context.Context, key client.ObjectKey, into client.Object, o ...client.GetOption) error {
@@ -41,7 +41,7 @@ func (r directReader) List(ctx context.Context, into client.ObjectList, o ...cli
 	return r.binder.withAccess(ctx, key, into, func() error { return r.binder.direct.List(ctx, into, o...) })
 }
 
-// scopedClient reads Secrets from a view. Apply is not wrapped: its callers read the object first.
+// scopedClient reads Secrets from the per-namespace cache. Apply is not wrapped: its callers read the object first.
 type scopedClient struct {
 	client.Client
 	view view

@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	// fleetPeriod is how soon access ends in a fleet namespace that has lost its label or its last object.
+	// fleetPeriod is how often a fleet namespace (one for TenantClusters) is checked for whether access is still needed.
 	fleetPeriod = time.Minute
 	// terminatingPeriod is how often a namespace is checked whose deletion waits for the RoleBinding.
 	terminatingPeriod = time.Second
@@ -43,7 +43,7 @@ type revoker struct {
 }
 
 func (r *revoker) setupWithManager(m ctrl.Manager) error {
-	own, err := cluster.New(m.GetConfig(), func(o *cluster.Options) {
+	bindings, err := cluster.New(m.GetConfig(), func(o *cluster.Options) {
 		o.Scheme, o.HTTPClient = m.GetScheme(), m.GetHTTPClient()
 		o.Cache = cache.Options{
 			DefaultFieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, bindingName),
@@ -53,16 +53,16 @@ func (r *revoker) setupWithManager(m ctrl.Manager) error {
 	if err != nil {
 		return err
 	}
-	if err := m.Add(own); err != nil {
+	if err := m.Add(bindings); err != nil {
 		return err
 	}
-	r.bindings = own.GetClient()
+	r.bindings = bindings.GetClient()
 	onlyDeletions := predicate.Funcs{
 		CreateFunc: func(event.CreateEvent) bool { return false },
 		UpdateFunc: func(event.UpdateEvent) bool { return false },
 	}
 	return ctrl.NewControllerManagedBy(m).Named("secretscope").
-		WatchesRawSource(source.Kind[client.Object](own.GetCache(), &rbacv1.RoleBinding{}, &handler.EnqueueRequestForObject{})).
+		WatchesRawSource(source.Kind[client.Object](bindings.GetCache(), &rbacv1.RoleBinding{}, &handler.EnqueueRequestForObject{})).
 		WatchesRawSource(source.Kind[client.Object](m.GetCache(), &v1alpha1.TenantCluster{},
 			handler.EnqueueRequestsFromMapFunc(bindingsOfTenant), onlyDeletions)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: revokerWorkers}).

@@ -45,8 +45,8 @@ func Wrap(m ctrl.Manager, scope Scope) (ctrl.Manager, error) {
 	return scopedManager{m, view{m.GetCache(), s, v1alpha1.TenantLabel}}, errors.Join(m.Add(s), r.setupWithManager(m))
 }
 
-// EtcdView returns the client and cache of a second cache that selects v1alpha1.EtcdClusterLabel, within the scope of
-// the manager if it has one.
+// EtcdView returns the client and cache of c, which must select v1alpha1.EtcdClusterLabel. If m restricts access to
+// Secrets (see Wrap), they read Secrets from m's per-namespace watches.
 func EtcdView(m ctrl.Manager, c cluster.Cluster) (client.Client, cache.Cache) {
 	scoped, ok := m.(scopedManager)
 	if !ok {

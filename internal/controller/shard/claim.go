@@ -37,15 +37,15 @@ func (s *Shard) readClaim(ctx context.Context, tenant client.ObjectKey) (claim, 
 	return claim{lease, ptr.Deref(lease.Spec.HolderIdentity, "")}, err
 }
 
-// HasClaims reports whether any shard claim exists for a program. It returns false if listing Leases is forbidden.
-func HasClaims(config *rest.Config, namespace, program string) (bool, error) {
+// HasClaims reports whether any shard claim exists for a controller. It returns false if listing Leases is forbidden.
+func HasClaims(config *rest.Config, namespace, controllerName string) (bool, error) {
 	c, err := coordinationclient.NewForConfig(config)
 	if err != nil {
 		return false, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	list, err := c.Leases(namespace).List(ctx, metav1.ListOptions{LabelSelector: claimLabel + "=" + program, Limit: 1})
+	list, err := c.Leases(namespace).List(ctx, metav1.ListOptions{LabelSelector: claimLabel + "=" + controllerName, Limit: 1})
 	if err != nil && !apierrors.IsForbidden(err) {
 		return false, fmt.Errorf("looking for the claims of shards: %w", err)
 	}
@@ -94,8 +94,8 @@ func (s *Shard) leaderVersion(ctx context.Context, name string) (string, error) 
 	return lease.ResourceVersion, client.IgnoreNotFound(err)
 }
 
-// take acquires a claim that was released, or whose holder has had no leader for a lease duration.
-func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderObservation) (taken bool, _ error) {
+// tryAcquireClaim acquires a claim that was released, or whose holder has had no leader for a lease duration.
+func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderObservation) (acquired bool, _ error) {
 	if c.holder == "" {
 		err := s.writeClaim(ctx, c, s.LeaseName())
 		return err == nil, err
@@ -116,8 +116,8 @@ func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen
 	return s.confirmTakeover(ctx, tenant, seen)
 }
 
-// confirmTakeover returns a claim if its old holder has since elected a leader, which may have read the old claim.
-func (s *Shard) confirmTakeover(ctx context.Context, tenant client.ObjectKey, seen *holderObservation) (taken bool, _ error) {
+// confirmTakeover gives the claim back if the old shard has since elected a leader, which may think it still holds it.
+func (s *Shard) confirmTakeover(ctx context.Context, tenant client.ObjectKey, seen *holderObservation) (acquired bool, _ error) {
 	version, err := s.leaderVersion(ctx, seen.name)
 	if err != nil || version == seen.version {
 		return err == nil, err

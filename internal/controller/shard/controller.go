@@ -17,7 +17,7 @@ import (
 
 const (
 	workers = 8
-	// A shard that waits for a claim reads it after a fifth of the time that it has waited, within these bounds.
+	// While another shard owns a tenant, its Lease is polled at 1/5 of the time waited so far, within these bounds.
 	minPoll, maxPoll = 100 * time.Millisecond, 30 * time.Second
 )
 
@@ -68,12 +68,12 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 	if state.held && !selected {
 		state.held, state.releasing = false, true
 	}
-	settled := !state.releasing && state.held == selected
+	claimUpToDate := !state.releasing && state.held == selected
 	busy, admitted := state.active > 0, maps.Clone(state.admitted)
 	s.mu.Unlock()
 
 	switch {
-	case settled:
+	case claimUpToDate:
 		state.holder = holderObservation{}
 		return reconcile.Result{}, nil
 	case busy: // A controller is still working on the tenant.
@@ -85,7 +85,7 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 	return s.syncClaim(ctx, tenant, state, selected)
 }
 
-// release calls Gate.Release for each object of a tenant that the controllers have reconciled.
+// runReleaseHooks calls Gate.Release for each object of a tenant that the controllers have reconciled.
 func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[gatedRequest]struct{}) error {
 	for request := range admitted {
 		if release := request.gate.Release; release != nil {
@@ -122,7 +122,7 @@ func (s *Shard) syncClaim(ctx context.Context, tenant client.ObjectKey, state *t
 	return s.record(ctx, tenant, state, held, selected), nil
 }
 
-// record stores the result of syncClaim, and requeues a tenant whose claim another shard still holds.
+// recordClaimResult stores the result of syncClaim, and requeues a tenant whose claim another shard still holds.
 func (s *Shard) record(ctx context.Context, tenant client.ObjectKey, state *tenantState, held, selected bool) reconcile.Result {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -56,7 +56,7 @@ func (s *Shard) newFilter(rule CacheRule, source toolscache.ListerWatcher) *filt
 	return f
 }
 
-// hide reports whether an object stays out of the store, and if so records where to find it.
+// hideIfForeign reports whether to keep another shard's object out of the cache, and records where to list it later.
 func (f *filter) hide(ctx context.Context, o client.Object, deleted bool) bool {
 	tenant := f.shard.tenantOf(o)
 	if tenant.Name == "" {
@@ -68,14 +68,14 @@ func (f *filter) hide(ctx context.Context, o client.Object, deleted bool) bool {
 	if locations == nil && !f.shard.isForeign(ctx, tenant) {
 		return false
 	}
-	at := location{namespace: o.GetNamespace()}
-	if at.namespace == tenant.Namespace {
-		at.name = o.GetName()
+	loc := location{namespace: o.GetNamespace()}
+	if loc.namespace == tenant.Namespace {
+		loc.name = o.GetName()
 	}
-	switch i := slices.Index(locations, at); {
+	switch i := slices.Index(locations, loc); {
 	case i < 0 && !deleted:
-		f.hidden[tenant] = append(locations, at)
-	case i >= 0 && deleted && at.name != "":
+		f.hidden[tenant] = append(locations, loc)
+	case i >= 0 && deleted && loc.name != "":
 		f.hidden[tenant] = slices.Delete(locations, i, i+1)
 	}
 	return true
@@ -132,7 +132,7 @@ func (f *filter) signal() {
 	}
 }
 
-// takePending returns a pending tenant, or the empty key.
+// takePending dequeues a tenant to load or evict, or returns the empty key. foreign means another shard owns it.
 func (f *filter) takePending(ctx context.Context) (_ client.ObjectKey, foreign bool, hidden []location) {
 	f.shard.mu.Lock()
 	defer f.shard.mu.Unlock()

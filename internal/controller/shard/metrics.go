@@ -21,10 +21,10 @@ func init() { metrics.Registry.MustRegister(fleetTenants, ownedTenants) }
 // gaugeShare is one tenant's current contribution to the gauges.
 type gaugeShare struct{ fleet, owned float64 }
 
-// count updates the gauges for a tenant. The caller holds s.mu.
+// recordMetrics updates the gauges for a tenant. The caller holds s.mu.
 func (s *Shard) count(state *tenantState, exists, owned bool) {
-	one := map[bool]float64{true: 1}
-	next := gaugeShare{one[exists], one[owned]}
+	boolToFloat := map[bool]float64{true: 1}
+	next := gaugeShare{boolToFloat[exists], boolToFloat[owned]}
 	fleetTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.fleet - state.gaugeShare.fleet)
 	ownedTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.owned - state.gaugeShare.owned)
 	state.gaugeShare = next

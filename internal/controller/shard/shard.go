@@ -1,11 +1,11 @@
-// Package shard divides the tenants among several leaders of one program, by the labels of their TenantClusters.
+// Package shard divides the tenants among several leaders of one controller, by the labels of their TenantClusters.
 //
 // A selector only says which shard should own a tenant. The actual owner is recorded in the tenant's claim, a Lease
 // that its holder releases once its work on the tenant has ended (claim.go). So a tenant never has two writers, even if
 // selectors overlap or caches lag.
 //
 // The default shard is the one whose selector matches an object without labels. Its leader election Lease has the
-// program's plain name. It owns every tenant without a claim, and does all work that is not specific to a tenant.
+// controller's plain name. It owns every tenant without a claim, and does all work that is not specific to a tenant.
 //
 // The caches omit the objects of other shards' tenants, and load a tenant's objects before it is reconciled (cache.go).
 package shard
@@ -24,12 +24,12 @@ import (
 
 // Config describes one shard.
 type Config struct {
-	Program  string
+	Program  string // the name of the controller binary
 	Selector labels.Selector
 	// Namespace and LeaseDuration are those of leader election.
 	Namespace     string
 	LeaseDuration time.Duration
-	// Tenant is an empty TenantCluster in the form that the program caches: whole, or only its metadata.
+	// Tenant is an empty TenantCluster in the form that the controller caches: whole, or only its metadata.
 	Tenant client.Object
 	// CacheRules apply to the caches whose options come from FilterCache.
 	CacheRules []CacheRule
@@ -51,7 +51,7 @@ type Shard struct {
 
 type tenantState struct {
 	held bool // the claim is this shard's, and is not being handed over
-	// releasing is true after held has become false, until the release has been written to the claim.
+	// releasing is true after holdsClaim has become false, until the release has been written to the claim.
 	releasing bool
 	active    int // calls of Enter whose leave has not been called
 	// admitted and skipped are the requests that gates have let through and held back.
@@ -89,7 +89,7 @@ func (s *Shard) LeaseName() string {
 	return leaderelection.GenerateID(s.config.Program, s.config.Selector.String())
 }
 
-// Namespace is where the Leases of the program are.
+// Namespace is where the Leases of the controller are.
 func (s *Shard) Namespace() string { return s.config.Namespace }
 
 // Owns reports whether this shard owns a tenant. It is for read-only work, such as a scrape; writers use Enter. The

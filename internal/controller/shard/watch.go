@@ -57,21 +57,21 @@ func (w *filteredWatch) Stop() { w.cancel() }
 func (w *filteredWatch) run(ctx context.Context, upstream watch.Interface) {
 	defer close(w.events)
 	defer upstream.Stop()
-	var pause <-chan time.Time
+	var retryTimer <-chan time.Time
 	for {
 		wake := w.wake
-		if w.listing || pause != nil {
+		if w.listing || retryTimer != nil {
 			wake = nil
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-pause:
-			pause = nil
+		case <-retryTimer:
+			retryTimer = nil
 		case <-wake:
 			if err := w.syncPending(ctx); err != nil && ctx.Err() == nil {
 				ctrl.Log.WithName("shard").Error(err, "Failed to update the cache for a tenant; retrying")
-				pause = time.After(retryDelay)
+				retryTimer = time.After(retryDelay)
 			}
 		case event, open := <-upstream.ResultChan():
 			if !open || !w.forward(ctx, event) {
@@ -156,20 +156,20 @@ func (w *filteredWatch) evict(ctx context.Context, tenant client.ObjectKey) {
 // load lists a tenant's hidden objects and sends them to the informer. A list may be ahead of the watch, which then
 // replays the latest changes, so the store is never more stale than without a filter.
 func (w *filteredWatch) load(ctx context.Context, tenant client.ObjectKey, hidden []location) error {
-	missing := w.stored(tenant)
-	for _, at := range hidden {
-		items, err := w.listAt(ctx, at)
+	notListed := w.stored(tenant)
+	for _, loc := range hidden {
+		items, err := w.listAt(ctx, loc)
 		if err != nil {
 			return err
 		}
 		for _, item := range items {
 			if o := item.(client.Object); w.shard.tenantOf(o) == tenant {
-				delete(missing, client.ObjectKeyFromObject(o))
+				delete(notListed, client.ObjectKeyFromObject(o))
 				w.send(ctx, watch.Event{Type: watch.Modified, Object: o})
 			}
 		}
 	}
-	for _, o := range missing {
+	for _, o := range notListed {
 		if isSummary(o) {
 			w.send(ctx, watch.Event{Type: watch.Deleted, Object: o})
 		}

@@ -42,7 +42,7 @@ func (c *collection) scanKeys(ctx context.Context) check.Keyspace {
 	return t.Keyspace
 }
 
-// tally summarizes keys in constant memory.
+// keyspaceCounter summarizes keys in constant memory.
 type tally struct {
 	check.Keyspace
 	prefix string

@@ -43,12 +43,12 @@ func (c *collection) discover(ctx context.Context) string {
 	if err != nil {
 		return "cannot list the members: " + describe(err)
 	}
-	others := slices.DeleteFunc(list, c.identify)
+	unmatched := slices.DeleteFunc(list, c.identify)
 	unidentified := slices.DeleteFunc(slices.Clone(c.members), func(m *member) bool { return m.listed || m.Error == "" })
-	if c.target.Imported && len(others) <= len(unidentified) {
+	if c.target.Imported && len(unmatched) <= len(unidentified) {
 		return "" // The unmatched members are presumably behind the unreachable endpoints.
 	}
-	for _, other := range others {
+	for _, other := range unmatched {
 		c.members = append(c.members, c.otherMember(ctx, other))
 	}
 	return ""
@@ -100,8 +100,8 @@ func (c *collection) identify(entry *etcdserverpb.Member) bool {
 	}
 	m := c.members[i]
 	m.listed, m.ID, m.Learner = true, entry.ID, entry.IsLearner
-	taken := slices.ContainsFunc(c.members, func(other *member) bool { return other.Name == entry.Name })
-	if c.target.Imported && entry.Name != "" && !taken {
+	nameTaken := slices.ContainsFunc(c.members, func(other *member) bool { return other.Name == entry.Name })
+	if c.target.Imported && entry.Name != "" && !nameTaken {
 		m.Name = entry.Name
 	}
 	return true
@@ -152,7 +152,7 @@ func (c *collection) responding() []*member {
 
 var errNoMember = errors.New("no voting member responds")
 
-// source returns the member to read data from: preferably a healthy follower, to spare the leader. It may be nil.
+// memberToRead returns the member to read data from, or nil. It prefers a healthy follower, to spare the leader.
 func (c *collection) source() *member {
 	voters := slices.DeleteFunc(c.responding(), func(m *member) bool { return m.Learner })
 	for _, suitable := range []func(*member) bool{

@@ -116,7 +116,7 @@ func histograms(family *dto.MetricFamily) map[string]check.Histogram {
 	return byPeer
 }
 
-// exchangeScrapes gives each member the earlier scrapes of its process, and keeps the current one for the next
+// updateScrapeHistory gives each member the earlier scrapes of its process, and keeps the current one for the next
 // inspection. Only the latest scrape keeps its histograms.
 func (h *History) exchangeScrapes(members []*member) {
 	kept := map[uint64][]check.Metrics{}

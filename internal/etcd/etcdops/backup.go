@@ -69,7 +69,7 @@ func AwaitSnapshot(
 	name := "EtcdBackup " + requested.Name
 	return await(ctx, c, requested, name, progress, func(eb *v1alpha1.EtcdBackup) (bool, error) {
 		handled := eb.Status.LastHandledReconcileAt
-		answered := handled == requested.Annotations[fluxmeta.ReconcileRequestAnnotation] ||
+		requestHandled := handled == requested.Annotations[fluxmeta.ReconcileRequestAnnotation] ||
 			handled != requested.Status.LastHandledReconcileAt && handled == eb.Annotations[fluxmeta.ReconcileRequestAnnotation]
 		switch cause := stalled(eb); {
 		case eb.Spec.Suspend:
@@ -77,6 +77,6 @@ func AwaitSnapshot(
 		case cause != "":
 			return false, fmt.Errorf("%s is stalled: %s", name, cause)
 		}
-		return answered && eb.Status.LastSnapshot != nil, nil
+		return requestHandled && eb.Status.LastSnapshot != nil, nil
 	})
 }

@@ -38,21 +38,21 @@ func AwaitMigration(
 	ctx context.Context, c client.Reader, created *v1alpha1.EtcdMigration, rollback bool, progress Progress,
 ) (*v1alpha1.EtcdMigration, error) {
 	name := "EtcdMigration " + created.Name
-	moved := []string{v1alpha1.MigrationSoaking, v1alpha1.MigrationCleaningUp, v1alpha1.MigrationSucceeded}
+	phasesAfterCutover := []string{v1alpha1.MigrationSoaking, v1alpha1.MigrationCleaningUp, v1alpha1.MigrationSucceeded}
 	return await(ctx, c, created, name, progress, func(m *v1alpha1.EtcdMigration) (bool, error) {
 		switch phase, cause := m.Status.Phase, stalled(m); {
 		case phase == v1alpha1.MigrationFailed:
 			return false, fmt.Errorf("%s failed: %s", name, cmp.Or(cause, "see its conditions"))
 		case phase == v1alpha1.MigrationRolledBack && !rollback:
 			return false, fmt.Errorf("%s was rolled back", name)
-		case rollback && slices.Contains(moved[1:], phase):
+		case rollback && slices.Contains(phasesAfterCutover[1:], phase): // Any of them but Soaking.
 			return false, fmt.Errorf("%s cannot be rolled back, because its soak has ended", name)
 		case rollback && !m.Spec.Rollback: // The tenant's controller has yet to set it.
 			return false, nil
 		case cause != "":
 			return false, fmt.Errorf("%s is stalled in phase %s, and continues once that is resolved: %s", name, phase, cause)
 		}
-		return m.Finished() || !rollback && slices.Contains(moved, m.Status.Phase), nil
+		return m.Finished() || !rollback && slices.Contains(phasesAfterCutover, m.Status.Phase), nil
 	})
 }
 

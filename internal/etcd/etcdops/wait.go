@@ -33,17 +33,17 @@ type object[T any] interface {
 func await[T any, P object[T]](
 	ctx context.Context, c client.Reader, current P, name string, progress Progress, done func(P) (bool, error),
 ) (P, error) {
-	last := "the master-operator has not reported on it"
+	lastLine := "the master-operator has not reported on it"
 	report := func(line string) {
 		line = render.Sanitize(line)
-		if line != last {
-			last = line
+		if line != lastLine {
+			lastLine = line
 			progress(line)
 		}
 	}
 	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
-		read := P(new(T))
-		switch err := c.Get(ctx, client.ObjectKeyFromObject(current), read); {
+		latest := P(new(T))
+		switch err := c.Get(ctx, client.ObjectKeyFromObject(current), latest); {
 		case apierrors.IsNotFound(err), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
 			return false, fmt.Errorf("waiting for %s: %w", name, err)
 		case err != nil && ctx.Err() == nil:
@@ -52,7 +52,7 @@ func await[T any, P object[T]](
 		case err != nil:
 			return false, ctx.Err()
 		}
-		current = read
+		current = latest
 		finished, err := done(current)
 		ready := apimeta.FindStatusCondition(current.GetConditions(), v1alpha1.ReadyCondition)
 		if ready != nil && !finished && err == nil {
@@ -61,12 +61,12 @@ func await[T any, P object[T]](
 		return finished, err
 	})
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		err = fmt.Errorf("stopped waiting for %s, which continues in the cluster (%s): %w", name, last, err)
+		err = fmt.Errorf("stopped waiting for %s, which continues in the cluster (%s): %w", name, lastLine, err)
 	}
 	return current, err
 }
 
-// stalled describes the Stalled condition if it is true for the current spec, and returns "" otherwise.
+// stalledMessage describes the Stalled condition if it is true for the current spec, and returns "" otherwise.
 func stalled[T any, P object[T]](o P) string {
 	c := apimeta.FindStatusCondition(o.GetConditions(), v1alpha1.StalledCondition)
 	if c == nil || c.Status != metav1.ConditionTrue || c.ObservedGeneration < o.GetGeneration() {

@@ -157,7 +157,7 @@ func bySeverity(a, b v1alpha1.EtcdFinding) int { return CompareSeverity(b.Severi
 // outcome collects the findings of one check.
 type outcome struct {
 	findings []v1alpha1.EtcdFinding
-	// gaps lists the data that was missing. A check with a gap never passes.
+	// missingData describes the data that could not be collected. A check with missing data never passes.
 	gaps          []string
 	summary       string
 	notApplicable bool
@@ -169,7 +169,7 @@ func (o *outcome) add(severity, subject, message, remedy string) {
 	})
 }
 
-// missing records a gap, unless the cause is empty.
+// addMissingData records why some data could not be collected. It ignores an empty cause.
 func (o *outcome) missing(cause string) {
 	if cause != "" && !slices.Contains(o.gaps, cause) {
 		o.gaps = append(o.gaps, cause)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// responding returns the members that reported their status, and records the others as gaps.
+// responding returns the members that reported their status, and records the others as missing data.
 func (d *Data) responding(o *outcome) (members []Member) {
 	if len(d.Members) == 0 {
 		o.missing("the cluster has no endpoints")
@@ -24,7 +24,7 @@ func (d *Data) responding(o *outcome) (members []Member) {
 	return members
 }
 
-// scraped returns the members that have metrics, and records the others as gaps.
+// scraped returns the members that have metrics, and records the others as missing data.
 func (d *Data) scraped(o *outcome) []Member {
 	return slices.DeleteFunc(d.responding(o), func(m Member) bool {
 		if m.MetricsError != "" {
@@ -34,7 +34,7 @@ func (d *Data) scraped(o *outcome) []Member {
 	})
 }
 
-// value returns a gauge or counter, or records it as a gap.
+// value returns a gauge or counter, or records it as missing data.
 func (m *Member) value(o *outcome, name string) (float64, bool) {
 	value, ok := m.Metrics.Values[name]
 	if !ok {
