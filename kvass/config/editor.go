@@ -86,8 +86,8 @@ func (e *editor) removeEntry(m *yaml.Node, i int) {
 	for begin > 0 && (e.raw[begin-1] == ' ' || e.raw[begin-1] == '\t') {
 		begin--
 	}
-	alone := begin == 0 || e.raw[begin-1] == '\n' || e.raw[begin-1] == '\r'
-	if m.Style&yaml.FlowStyle == 0 && alone {
+	startsLine := begin == 0 || e.raw[begin-1] == '\n' || e.raw[begin-1] == '\r'
+	if m.Style&yaml.FlowStyle == 0 && startsLine {
 		from, to = begin, e.lineEnd(to)
 		to += lineBreakLength(e.raw[to:])
 	}
@@ -178,7 +178,7 @@ func (e *editor) changed(n *yaml.Node) bool {
 	return slices.ContainsFunc(e.changes, func(c change) bool { return c.from <= start && start < c.to || c.from <= content && content < c.to })
 }
 
-// flow renders a node in YAML flow style, on one line and with aliases expanded. key is the key that it belongs to.
+// renderFlowStyle renders a node as one line of YAML, with aliases expanded. key is the node's key in its mapping.
 func (e *editor) flow(n *yaml.Node, key string) string {
 	switch n.Kind {
 	case yaml.AliasNode:
@@ -209,7 +209,7 @@ func (e *editor) flowMapping(n *yaml.Node, wanted func(key string) bool) string 
 		case n.Content[i].ShortTag() == "!!merge":
 			value = e.flowMerged(n.Content[i+1], wanted)
 		case opaqueMappings[key]:
-			value = (&editor{document: e.document}).flow(n.Content[i+1], key)
+			value = (&editor{document: e.document}).flow(n.Content[i+1], key) // Leaves paths unchanged.
 		default:
 			value = e.flow(n.Content[i+1], key)
 		}

@@ -16,7 +16,7 @@ import (
 // parseLenient calls read, blanking unknown fields and retrying until it succeeds. Each such field becomes a warning.
 func (f *File) parseLenient(path string, raw []byte, read func([]byte) error) error {
 	var warnings, unsupported []string
-	incomplete := false
+	unknownDiscovery := false
 	for {
 		d, err := parse(raw)
 		if err != nil {
@@ -24,7 +24,7 @@ func (f *File) parseLenient(path string, raw []byte, read func([]byte) error) er
 		}
 		err = read(raw)
 		if err == nil {
-			f.Warnings, f.Blind = append(f.Warnings, warnings...), f.Blind || incomplete
+			f.Warnings, f.Blind = append(f.Warnings, warnings...), f.Blind || unknownDiscovery
 			f.Unsupported = append(f.Unsupported, unsupported...)
 			return nil
 		}
@@ -39,7 +39,7 @@ func (f *File) parseLenient(path string, raw []byte, read func([]byte) error) er
 		e := &editor{document: d}
 		for _, field := range fields {
 			if warning, missesTargets := e.blankUnknownField(path, field.line, field.name); warning != "" {
-				warnings, incomplete = append(warnings, warning), incomplete || missesTargets
+				warnings, unknownDiscovery = append(warnings, warning), unknownDiscovery || missesTargets
 			}
 		}
 		if len(e.changes) == 0 {
@@ -50,7 +50,7 @@ func (f *File) parseLenient(path string, raw []byte, read func([]byte) error) er
 }
 
 // blankUnknownField returns the field's warning, and whether ignoring it leaves the targets incomplete.
-func (e *editor) blankUnknownField(path string, line int, name string) (warning string, incomplete bool) {
+func (e *editor) blankUnknownField(path string, line int, name string) (warning string, unknownDiscovery bool) {
 	if e.root == nil {
 		return "", false
 	}
@@ -59,11 +59,11 @@ func (e *editor) blankUnknownField(path string, line int, name string) (warning 
 		return "", false
 	}
 	effect := "passed through to Prometheus unchanged"
-	incomplete = strings.HasSuffix(name, "_sd_configs") && section != "alerting"
-	if incomplete {
+	unknownDiscovery = strings.HasSuffix(name, "_sd_configs") && section != "alerting"
+	if unknownDiscovery {
 		effect = unsupportedDiscoveryHint
 	}
-	return fmt.Sprintf("%s:%d: %s is not known to this version of kvass: %s", path, line, name, effect), incomplete
+	return fmt.Sprintf("%s:%d: %s is not known to this version of kvass: %s", path, line, name, effect), unknownDiscovery
 }
 
 const unsupportedDiscoveryHint = "its targets are not scraped; export them for file_sd_configs or http_sd_configs, or use " +
@@ -230,7 +230,7 @@ func keyAt(n *yaml.Node, line int) string {
 }
 
 // locateError finds the innermost entry that causes an error without a position, by bisecting with blanked entries.
-func (d *document) locateError(n *yaml.Node, problem string, read func([]byte) error) *yaml.Node {
+func (d *document) locateError(n *yaml.Node, errText string, read func([]byte) error) *yaml.Node {
 	if n.Kind != yaml.MappingNode && n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
 		return n
 	}
@@ -241,7 +241,7 @@ func (d *document) locateError(n *yaml.Node, problem string, read func([]byte) e
 			e.blankEntry(n, i)
 		}
 		err := read(e.applyToFirstDocument())
-		return err != nil && err.Error() == problem
+		return err != nil && err.Error() == errText
 	})
 	if needed == 0 {
 		return n
@@ -250,5 +250,5 @@ func (d *document) locateError(n *yaml.Node, problem string, read func([]byte) e
 	if value.Kind == yaml.ScalarNode || value.Kind == yaml.AliasNode {
 		return key
 	}
-	return d.locateError(value, problem, read)
+	return d.locateError(value, errText, read)
 }

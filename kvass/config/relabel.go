@@ -47,16 +47,16 @@ func mayWrite(job *config.ScrapeConfig, label string) bool {
 }
 
 func mayDropJobLabel(r *relabel.Config) bool {
-	named := r.TargetLabel == model.JobLabel || strings.Contains(r.TargetLabel, "$")
+	mayTargetJob := r.TargetLabel == model.JobLabel || strings.Contains(r.TargetLabel, "$")
 	switch r.Action {
 	case relabel.LabelDrop:
 		return r.Regex.MatchString(model.JobLabel)
 	case relabel.LabelKeep:
 		return !r.Regex.MatchString(model.JobLabel)
 	case relabel.Replace:
-		return named && len(r.Regex.ExpandString(nil, r.Replacement, "", nil)) == 0 // The replacement can be empty.
+		return mayTargetJob && len(r.Regex.ExpandString(nil, r.Replacement, "", nil)) == 0 // The replacement can be empty.
 	case relabel.Lowercase, relabel.Uppercase:
-		return named
+		return mayTargetJob
 	default:
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Main is the name of the rewritten main file. Others is a glob pattern for the rewritten included files.
+// Main is the name of the rewritten main file. ScrapeFilePattern is a glob for the rewritten included files.
 const (
 	Main              = "prometheus.yml"
 	ScrapeFilePattern = "scrape-*.yml"

@@ -14,13 +14,13 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// assignment is the shard's set of targets, which results from all orders so far. It is immutable, and saved to disk.
+// assignment is the shard's targets after all updates (wire.Order) from the coordinator. It is immutable, and persisted.
 type assignment struct {
 	Epoch      int64                `json:"epoch"`
 	Leader     string               `json:"leader,omitempty"`
 	Generation int64                `json:"generation"`
 	Targets    map[wire.Key]*target `json:"targets"`
-	Alone      bool                 `json:"alone,omitempty"`  // see wire.Order
+	Alone      bool                 `json:"alone,omitempty"`  // after a server restart, wait for an order
 	Emptied    time.Time            `json:"emptied,omitzero"` // when the last target was removed
 
 	Files       map[string]string `json:"files,omitempty"` // job files that the targets refer to
@@ -31,7 +31,7 @@ type target struct {
 	Job    string            `json:"job"`
 	Labels map[string]string `json:"labels"`
 	Since  time.Time         `json:"since"` // time of the assignment
-	// The rest is as in wire.Target.
+	// File and FileHash identify the job's generated file. Lasting is a target key that survives edits of the job.
 	File     string   `json:"file,omitempty"`
 	FileHash wire.Key `json:"fileHash,omitzero"`
 	Lasting  wire.Key `json:"lasting,omitzero"`
@@ -71,7 +71,7 @@ func (a *assignment) apply(o *wire.Order, now time.Time) (*assignment, *wire.Pro
 		return a, nil
 	}
 	next := &assignment{Epoch: o.Epoch, Leader: o.Leader, Generation: o.Generation, Alone: o.Alone, Targets: map[wire.Key]*target{}}
-	if o.Base > 0 {
+	if o.Base > 0 { // The order is a delta, not a full assignment.
 		maps.Copy(next.Targets, a.Targets)
 	}
 	for _, key := range o.Remove {

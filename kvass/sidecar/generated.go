@@ -98,11 +98,11 @@ func (g *generatedFiles) sync(input syncInput) (changed bool, err error) {
 		path := filepath.Join(g.folder, fmt.Sprintf("jobs-%s.yml", wire.KeyOf(name, nil)))
 		f := g.rewrite(g.latest[path], source{name, neededFiles[name].text}, input.sampleLimit)
 		latest[path] = f
-		problem := cmp.Or(neededFiles[name].err, f.err)
-		err = cmp.Or(err, problem)
+		fileErr := cmp.Or(neededFiles[name].err, f.err)
+		err = cmp.Or(err, fileErr)
 		// Keep the last accepted version of a bad file. Unknown fields are only tried on a running server, which
 		// rejects them, whereas a starting server would exit.
-		if problem != nil || f.unknownFields && !input.serverReady {
+		if fileErr != nil || f.unknownFields && !input.serverReady {
 			f = g.loaded[path]
 		}
 		if f != nil {

@@ -98,9 +98,9 @@ func (r *serverSnapshot) statuses(a *assignment, keys map[targetID]wire.Key) []w
 	}
 	statuses := make([]wire.Status, 0, len(a.Targets))
 	for _, key := range a.sortedKeys() {
-		ordered := a.Targets[key]
-		status := ordered.status(key)
-		status.Since = ordered.Since
+		assigned := a.Targets[key]
+		status := assigned.status(key)
+		status.Since = assigned.Since
 		if t, ok := found[key]; ok && t.scraped() {
 			status.Health, status.Error, status.Scraped = t.Health, t.Error, t.Scraped
 			status.Samples, status.Kept = r.sizes(t)

@@ -124,7 +124,7 @@ func (s *Sidecar) loadState() (err error) {
 	return s.resumePending(last)
 }
 
-// orderTimeout is how long a restarted shard in single mode waits for a coordinator before it resumes its old targets.
+// orderTimeout is how long a restarted shard waits for a new assignment, if overlapping scrapes are forbidden (Alone).
 const orderTimeout = 2 * time.Minute
 
 var errNotLoaded = errors.New("the server has not loaded the configuration yet")
@@ -145,15 +145,15 @@ const (
 
 // Run reconciles the configuration and polls the server until ctx is canceled. It leaves the files in place.
 func (s *Sidecar) Run(ctx context.Context) {
-	edits := time.NewTicker(reconcileInterval)
-	defer edits.Stop()
+	reconcileTicker := time.NewTicker(reconcileInterval)
+	defer reconcileTicker.Stop()
 	poll := time.NewTimer(0)
 	defer poll.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-edits.C:
+		case <-reconcileTicker.C:
 			if time.Since(s.started) > orderTimeout {
 				s.lock.Lock()
 				s.resume()
@@ -168,7 +168,7 @@ func (s *Sidecar) Run(ctx context.Context) {
 	}
 }
 
-// Order saves an order and writes its target files, which the server watches.
+// Order applies and saves the coordinator's update of the assignment, and writes the target files for the server.
 func (s *Sidecar) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 	s.lock.Lock()
 	defer s.lock.Unlock()

@@ -46,26 +46,26 @@ func (s *state) hasBundle() bool {
 
 // addBundle adds the CAs of a standalone cluster, those of a tenant, or both for the target of a tenant's migration.
 func (r *Reconciler) addBundle(ctx context.Context, s *state, data agentrun.Files) (err error) {
-	var own, tenants []byte
+	var clusterBundle, tenantBundle []byte
 	if s.Cluster.Spec.Managed != nil {
-		if own, err = agentrun.ReadCABundle(ctx, r.Direct, s.target.Cluster); own == nil {
+		if clusterBundle, err = agentrun.ReadCABundle(ctx, r.Direct, s.target.Cluster); clusterBundle == nil {
 			return err
 		}
 	}
 	if t := s.keyOwner(); t != nil {
 		key := client.ObjectKey{Namespace: t.Status.Namespace, Name: v1alpha1.CredentialsBundleSecret}
 		secret, err := agentrun.Find[corev1.Secret](ctx, tenantgate.Reader(ctx, t, r.Client, r.Direct), key)
-		tenants = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]
-		if len(tenants) == 0 {
+		tenantBundle = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]
+		if len(tenantBundle) == 0 {
 			return err // The stored bundle must not be replaced by one without the tenant's keys.
 		}
 		if err := tenanttrust.CheckNamespace(t, secret); err != nil {
 			return fmt.Errorf("status.namespace of TenantCluster %s is %w: %w", t.Name, etcdaccess.ErrInvalid, err)
 		}
 	}
-	bundle := agentrun.JoinBundles(own, tenants)
-	if tenants != nil {
-		s.tenantDigests = map[string]string{v1alpha1.CredentialsDigest(bundle): v1alpha1.CredentialsDigest(tenants)}
+	bundle := agentrun.JoinBundles(clusterBundle, tenantBundle)
+	if tenantBundle != nil {
+		s.tenantDigests = map[string]string{v1alpha1.CredentialsDigest(bundle): v1alpha1.CredentialsDigest(tenantBundle)}
 	}
 	data[v1alpha1.CredentialsBundleKey] = bundle
 	return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
-// maxSnapshotUpload allows for a snapshot that was taken before the last drill, and stored after its start.
+// maxSnapshotUpload allows for a snapshot that was still uploading when the last drill (a test restore) started.
 const maxSnapshotUpload = time.Hour
 
 func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
@@ -102,12 +102,12 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 	if drill == nil || !drill.Succeeded || drill.ChecksumsOnly || s.desired == nil || s.target.Imported {
 		return nil
 	}
-	members, err := agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, client.ObjectKey{Namespace: s.target.Namespace, Name: s.target.Name})
+	statefulSet, err := agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, client.ObjectKey{Namespace: s.target.Namespace, Name: s.target.Name})
 	if err != nil {
 		return err
 	}
 	var limits restorefit.Limits
-	limits.ReadMembers(s.target.Storage, members)
+	limits.ReadMembers(s.target.Storage, statefulSet)
 	if tenant := s.keyOwner(); tenant != nil {
 		limits.ReadTenant(tenant)
 	}
@@ -140,7 +140,7 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agent
 	return nil
 }
 
-// dryRun returns the EtcdRestore of the KMS check. The drill's pod owns it, so it is deleted however the drill ends.
+// kmsCheckRestore returns the dry-run EtcdRestore of the KMS check. It is garbage-collected with the drill's pod.
 func dryRun(s *state) *v1alpha1.EtcdRestore {
 	b, pod := s.Backup, s.drillPod
 	return &v1alpha1.EtcdRestore{

@@ -13,9 +13,9 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// observeMove finds where a migration has moved all data. The agent stores that, as the backup outlives the cluster.
+// observeMove sets s.moved to the migration target and its backups, which the agent records in the old backup's storage.
 func (r *Reconciler) observeMove(ctx context.Context, s *state) error {
-	target := s.Cluster.RoutedTo("")
+	target := s.Cluster.RoutedTo("") // The empty prefix stands for all keys.
 	if target == "" {
 		return nil
 	}
@@ -23,13 +23,13 @@ func (r *Reconciler) observeMove(ctx context.Context, s *state) error {
 	if err := r.Client.List(ctx, &backups, client.InNamespace(s.Backup.Namespace), client.MatchingFields{clusterIndex: target}); err != nil {
 		return fmt.Errorf("listing EtcdBackups: %w", err)
 	}
-	var found []string
+	var targetBackups []string
 	for i := range backups.Items {
 		b := &backups.Items[i]
-		found = append(found, fmt.Sprintf("EtcdBackup %s/%s (%s)", b.Namespace, b.Name, location(b)))
+		targetBackups = append(targetBackups, fmt.Sprintf("EtcdBackup %s/%s (%s)", b.Namespace, b.Name, location(b)))
 	}
-	slices.Sort(found)
-	s.moved.Cluster, s.moved.Backup = s.Backup.Namespace+"/"+target, strings.Join(found, " or ")
+	slices.Sort(targetBackups)
+	s.moved.Cluster, s.moved.Backup = s.Backup.Namespace+"/"+target, strings.Join(targetBackups, " or ")
 	return nil
 }
 

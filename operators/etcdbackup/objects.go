@@ -80,8 +80,8 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 	if err != nil {
 		return err
 	}
-	copies, _ := s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
-	for _, secret := range copies {
+	pullSecrets, _ := s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
+	for _, secret := range pullSecrets {
 		s.desired = append(s.desired, secret)
 	}
 	agent := auxiliary.BackupAgent(b.Name)
@@ -98,10 +98,10 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 func deployment(s *state, c Config, size corev1.ResourceRequirements, secret agentrun.Files) *appsv1.Deployment {
 	b, spec := s.Backup, agentSpec(s, c, size)
 	// The agent reloads its renewed certificate and the bundle. Any other change of a Secret restarts it.
-	fixed := maps.Clone(secret)
-	delete(fixed, v1alpha1.CredentialsBundleKey)
+	restartInputs := maps.Clone(secret)
+	delete(restartInputs, v1alpha1.CredentialsBundleKey)
 	if !s.target.Imported {
-		fixed = fixed.WithoutCertificates("")
+		restartInputs = restartInputs.WithoutCertificates("")
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: agentrun.OwnedMeta(b, kind, agentName(b), labels(b, backupRole)),
@@ -111,7 +111,7 @@ func deployment(s *state, c Config, size corev1.ResourceRequirements, secret age
 			Selector: &metav1.LabelSelector{MatchLabels: labels(b, backupRole)},
 			Template: corev1.PodTemplateSpec{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 				Labels:      labels(b, backupRole),
-				Annotations: map[string]string{templateAnnotation: agentrun.Digest(spec, fixed, s.inputs.Secrets)},
+				Annotations: map[string]string{templateAnnotation: agentrun.Digest(spec, restartInputs, s.inputs.Secrets)},
 			}},
 		},
 	}

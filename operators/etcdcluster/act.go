@@ -98,7 +98,7 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 		if err != nil {
 			h.CompactedRevision = 0
 		}
-	case plan.Disarm: // The next alarm is handled without delay.
+	case plan.Disarm: // Reset the retry timers, so that the next alarm is handled without delay.
 		h.Compacted, h.Defragmented = time.Time{}, map[uint64]time.Time{}
 	default:
 	}
@@ -110,20 +110,20 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 
 func (s *session) execute(ctx context.Context, action plan.Action) error {
 	object := metav1.ObjectMeta{Namespace: s.target.Namespace, Name: action.Name}
-	same := client.Preconditions{UID: (*types.UID)(&action.UID)}
+	sameUID := client.Preconditions{UID: (*types.UID)(&action.UID)}
 	switch action.Operation {
 	case plan.GrantJoin:
 		return s.grantJoin(ctx, action)
 	case plan.RevokeJoin:
-		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.ConfigMap{ObjectMeta: object}, same))
+		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.ConfigMap{ObjectMeta: object}, sameUID))
 	case plan.DeleteClaim:
-		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.PersistentVolumeClaim{ObjectMeta: object}, same))
+		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.PersistentVolumeClaim{ObjectMeta: object}, sameUID))
 	case plan.DeletePod:
 		grace := client.GracePeriodSeconds(learnerGraceSeconds)
 		if action.Force {
 			grace = 0
 		}
-		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.Pod{ObjectMeta: object}, same, grace))
+		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.Pod{ObjectMeta: object}, sameUID, grace))
 	case plan.MoveLeader:
 		return s.access.MoveLeader(ctx, action.Endpoint, action.MemberID)
 	case plan.EvictPod:

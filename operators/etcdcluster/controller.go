@@ -80,18 +80,18 @@ func (s *session) finish(ctx context.Context, p plan.Plan) (reconcile.Result, er
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	interval := cmp.Or(s.Interval, defaultInterval)
-	if p.AtRest {
+	if p.AtRest { // The cluster is healthy and there is nothing to do, so only poll it.
 		s.state.history.LastError = ""
-		r, key, known := s.Reconciler, client.ObjectKeyFromObject(s.cluster), s.state
-		return prober.PollWhileUnchanged(ctx, interval, func(ctx context.Context) bool { return r.pollAndReport(ctx, key, known) }), nil
+		r, key, cached := s.Reconciler, client.ObjectKeyFromObject(s.cluster), s.state
+		return prober.PollWhileUnchanged(ctx, interval, func(ctx context.Context) bool { return r.pollAndReport(ctx, key, cached) }), nil
 	}
 	return reconcile.Result{RequeueAfter: min(interval, max(p.Recheck, s.act(ctx, p)))}, nil
 }
 
 // pollAndReport is the periodic check of a healthy cluster. It updates status and metrics; false requests a full reconcile.
-func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, known *state) bool {
-	s := &session{Reconciler: r, cluster: &v1alpha1.EtcdCluster{}, state: known}
-	if err := r.Client.Get(ctx, key, s.cluster); err != nil || s.cluster.UID != known.uid {
+func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, cached *state) bool {
+	s := &session{Reconciler: r, cluster: &v1alpha1.EtcdCluster{}, state: cached}
+	if err := r.Client.Get(ctx, key, s.cluster); err != nil || s.cluster.UID != cached.uid {
 		return false
 	}
 	o, err := s.observe(ctx)
@@ -99,7 +99,7 @@ func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, kn
 		return false
 	}
 	if s.hasWorkload() {
-		o.Workload = known.workload
+		o.Workload = cached.workload
 	}
 	p := s.probeAndDecide(ctx, o)
 	return p.AtRest && s.report(ctx, p) == nil
@@ -118,7 +118,7 @@ type session struct {
 }
 
 // decide observes the cluster and returns the plan. It uses the remembered pods and claims only to confirm that the
-// cluster is still healthy with nothing to do (at rest). Any other plan is based on fresh reads from the API server.
+// cluster is still healthy with nothing to do (AtRest). Any other plan is based on fresh reads from the API server.
 func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	o, err := s.observe(ctx)
 	if err != nil {

@@ -34,13 +34,13 @@ func (s *session) hasInconsistentMember(o plan.Observed) bool {
 // addDigests sets each probe's Digest to a hash at a common revision, which is comparable even while clients write.
 func (s *session) addDigests(ctx context.Context, probes []plan.Probe) {
 	serving := slices.DeleteFunc(slices.Clone(probes), func(p plan.Probe) bool { return !p.Linearized })
-	known := &s.state.digests
-	isNew := func(p plan.Probe) bool { return known.byMember[p.MemberID] == "" }
-	if s.Clock.Since(known.read) > digestsMaxAge || slices.ContainsFunc(serving, isNew) {
-		*known = digests{s.readDigests(ctx, serving), s.Clock.Now()}
+	cached := &s.state.digests
+	isNew := func(p plan.Probe) bool { return cached.byMember[p.MemberID] == "" }
+	if s.Clock.Since(cached.read) > digestsMaxAge || slices.ContainsFunc(serving, isNew) {
+		*cached = digests{s.readDigests(ctx, serving), s.Clock.Now()}
 	}
 	for i := range probes {
-		probes[i].Digest = known.byMember[probes[i].MemberID]
+		probes[i].Digest = cached.byMember[probes[i].MemberID]
 	}
 }
 

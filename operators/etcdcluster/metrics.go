@@ -57,21 +57,21 @@ func shouldHaveQuorum(ec *v1alpha1.EtcdCluster) bool {
 }
 
 func measure(ec *v1alpha1.EtcdCluster, p plan.Plan) {
-	all, series := ec.Status.Conditions, exported.For(ec)
+	conditions, series := ec.Status.Conditions, exported.For(ec)
 	defer series.Publish()
-	series.AddBool(clusterReady, apimeta.IsStatusConditionTrue(all, v1alpha1.ReadyCondition))
-	if stalled := apimeta.FindStatusCondition(all, v1alpha1.StalledCondition); stalled != nil {
+	series.AddBool(clusterReady, apimeta.IsStatusConditionTrue(conditions, v1alpha1.ReadyCondition))
+	if stalled := apimeta.FindStatusCondition(conditions, v1alpha1.StalledCondition); stalled != nil {
 		series.Add(clusterStalled, 1, stalled.Reason)
 	}
 	if !ptr.Deref(ec.Spec.Monitoring, true) || ec.Status.Hibernated { // Stopped members must raise no alert.
 		return
 	}
 	if shouldHaveQuorum(ec) {
-		series.AddBool(clusterHasQuorum, apimeta.IsStatusConditionTrue(all, v1alpha1.AvailableCondition))
+		series.AddBool(clusterHasQuorum, apimeta.IsStatusConditionTrue(conditions, v1alpha1.AvailableCondition))
 	}
 	series.Add(membersDesired, float64(p.DesiredMembers))
 	series.Add(membersHealthy, float64(p.HealthyMembers))
-	spread := apimeta.FindStatusCondition(all, v1alpha1.QuorumSpreadCondition)
+	spread := apimeta.FindStatusCondition(conditions, v1alpha1.QuorumSpreadCondition)
 	if spread != nil && spread.Status != metav1.ConditionUnknown && spread.Reason != plan.SingleMemberReason {
 		series.AddBool(quorumSpread, spread.Status == metav1.ConditionTrue)
 	}

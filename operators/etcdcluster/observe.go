@@ -73,8 +73,8 @@ func (s *session) describeTarget(o *plan.Observed) {
 		o.NewIdentityID, o.IdentityCopy, o.HadData = t.ClusterToken(), tc.EtcdIdentity(), tc.Spec.Identity != nil
 		o.MembersInUse, o.Hibernate = tc.Status.Etcd.MembersInUse, etcdset.StopsEtcd(tc)
 		if resource := s.cluster.Spec.Tenant.Resource; resource != "" {
-			own := tc.DedicatedEtcdStatus(resource)
-			o.IdentityCopy, o.HadData, o.MembersInUse = own.Identity, own.Initialized, own.MembersInUse
+			dedicated := tc.DedicatedEtcdStatus(resource)
+			o.IdentityCopy, o.HadData, o.MembersInUse = dedicated.Identity, dedicated.Initialized, dedicated.MembersInUse
 		}
 	} else if s.cluster.Spec.Managed != nil {
 		digest := sha256.Sum256(s.access.Credentials.CA)
@@ -83,7 +83,7 @@ func (s *session) describeTarget(o *plan.Observed) {
 	}
 }
 
-// cached returns the reader for the cluster's pods and Secrets. Users' Secrets are in no cache.
+// objectReader returns the reader for the cluster's pods and Secrets. Users' Secrets are in no cache.
 func (s *session) cached() client.Reader {
 	switch {
 	case s.target.Imported:

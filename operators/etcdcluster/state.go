@@ -24,12 +24,12 @@ type state struct {
 	history plan.History
 	// statusWritten is when the status was last written, or when this process first saw the cluster.
 	statusWritten time.Time
-	// inputs summarizes the spec and the reconcile request that were last seen.
+	// inputs is a fingerprint of the last seen spec and reconcile request annotation.
 	inputs  string
 	digests digests
 
 	workload plan.Workload
-	// workloadRead is when the workload was read, and zero unless the cluster was at rest then.
+	// workloadRead is when the workload was read, and zero unless the cluster was healthy and idle then.
 	workloadRead time.Time
 	// claimsRead is when the PersistentVolumeClaims were last read and found unchanged.
 	claimsRead time.Time
@@ -53,7 +53,7 @@ func (r *Reconciler) forget(key client.ObjectKey) {
 	}
 }
 
-// noteInputs makes a new spec, or a request to reconcile, read the workload again and retry a refused expansion.
+// resetIfInputsChanged expires the cached workload and the volume expansion back-off on a new spec or reconcile request.
 func (s *session) noteInputs() {
 	request, _ := fluxmeta.ReconcileAnnotationValue(s.cluster.Annotations)
 	inputs := fmt.Sprint(s.target.Cluster, s.cluster.Generation, s.target.Members, s.target.Storage.Size.Value(), request)
@@ -81,7 +81,7 @@ func (s *session) hasSamePods(ctx context.Context) bool {
 	return true
 }
 
-// hasSameClaims reports whether the claims are unchanged. A lost volume changes no pod, so no watch would report it.
+// revalidateClaims rereads the PVCs when due, as no watch reports a lost volume. False means that the cache is invalid.
 func (s *session) hasSameClaims(ctx context.Context) bool {
 	if s.state.workloadRead.IsZero() {
 		return false

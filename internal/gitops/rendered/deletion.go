@@ -47,7 +47,7 @@ func (c *Comparison) deletionByOwner(o *Object) string {
 	return c.pruning(o, next, owner, nextOwner)
 }
 
-// pruning returns why an owner that exists in both revisions prunes an object, or "". The owner may see the new files
+// deletionByPruning returns why an owner in both revisions prunes an object, or "". The owner may see the new files
 // before its own new spec, so the object is safe only if neither spec prunes it.
 func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
 	rules := rulesOf(owner)

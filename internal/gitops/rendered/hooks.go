@@ -72,18 +72,18 @@ func isForceReplaced(live, desired *Object) bool {
 
 // isOutOfSync reports whether the change adds, alters or removes an object of o's owner, or o itself if it has none.
 func (c *Comparison) isOutOfSync(o *Object) bool {
-	group := func(o *Object) string { return fmt.Sprint(o.Owner == nil, o.Cluster.Name, cmp.Or(o.Owner, o).Key) }
+	syncGroupOf := func(o *Object) string { return fmt.Sprint(o.Owner == nil, o.Cluster.Name, cmp.Or(o.Owner, o).Key) }
 	if c.outOfSync == nil {
 		c.outOfSync = map[string]bool{}
 		for from, to := range map[*revision]*revision{c.old: c.next, c.next: c.old} {
 			for _, definitions := range from.byKey {
-				for _, one := range definitions {
-					if other := to.counterpart(one, from); other == nil || !reflect.DeepEqual(one.Object, other.Object) {
-						c.outOfSync[group(one)] = true
+				for _, object := range definitions {
+					if other := to.counterpart(object, from); other == nil || !reflect.DeepEqual(object.Object, other.Object) {
+						c.outOfSync[syncGroupOf(object)] = true
 					}
 				}
 			}
 		}
 	}
-	return c.outOfSync[group(o)]
+	return c.outOfSync[syncGroupOf(o)]
 }

@@ -56,7 +56,7 @@ func fluxIgnores(o *Object) bool {
 // fluxExcludes follows the exclusions of kustomize-controller's garbage collection.
 func fluxExcludes(o *Object) bool { return fluxIgnores(o) || hasFluxOption(o, "prune", "disabled") }
 
-// updates reports whether an object's owner applies changes to it once it exists.
+// ownerAppliesUpdates reports whether an object's owner applies changes to it once it exists.
 func updates(o *Object) bool {
 	switch o.Owner.GetKind() {
 	case "Kustomization":

@@ -101,7 +101,7 @@ type Usage struct {
 	Since time.Time
 }
 
-// Watches reports whether a node has recent samples. If it has none, wasPacked applies for maxOutage after startup.
+// Watches reports whether a node was sampled within maxOutage. With no samples, wasPacked holds that long from startup.
 func (u Usage) Watches(node string, now time.Time, wasPacked bool) bool {
 	if samples := u.Nodes[node]; len(samples) > 0 {
 		return now.Sub(samples[len(samples)-1].At) < maxOutage

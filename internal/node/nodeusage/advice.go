@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// packedShare is how full a well-packed node is.
+	// packedShare is the fraction of allocatable that is requested on a well bin-packed node.
 	packedShare = 0.9
 	// minNodes lets the three members of an etcd cluster run on separate nodes.
 	minNodes = 3
-	// imbalance is the factor by which the fullest limit must exceed CPU or memory usage to advise other machines.
+	// imbalance is how many times fuller the limiting resource must be than CPU or memory to advise another machine type.
 	imbalance = 1.25
 )
 
@@ -61,7 +61,7 @@ func (u Usage) nodesNeeded(limits ...amount) int {
 		if a.allocatable == 0 {
 			continue
 		}
-		usable := packedShare*float64(a.allocatable) - float64(a.perNode) // perNode is taken by DaemonSets and static pods.
+		usable := packedShare*float64(a.allocatable) - float64(a.perNode) // Every node runs the daemons.
 		if usable <= 0 {
 			return u.Nodes
 		}
@@ -72,12 +72,12 @@ func (u Usage) nodesNeeded(limits ...amount) int {
 
 func (u Usage) remedy() string {
 	var steps []string
-	packed := u.nodesNeeded(u.cpu, u.memory, u.pods, u.volumes)
-	if saved := u.Nodes - packed; saved >= 2 && saved*10 >= u.Nodes { // at least 10% fewer
+	needed := u.nodesNeeded(u.cpu, u.memory, u.pods, u.volumes)
+	if saved := u.Nodes - needed; saved >= 2 && saved*10 >= u.Nodes { // at least 10% fewer
 		steps = append(steps, fmt.Sprintf("the pods would fit on about %d of %d nodes: set the scheduler's scoring strategy "+
-			"to MostAllocated, and remove emptied nodes", packed, u.Nodes))
+			"to MostAllocated, and remove emptied nodes", needed, u.Nodes))
 	}
-	if packed > minNodes {
+	if needed > minNodes {
 		steps = append(steps, u.limitRemedy())
 	}
 	return strings.Join(steps, "; ")

@@ -15,7 +15,7 @@ import (
 // amount is the capacity and usage of one resource, summed over nodes.
 type amount struct {
 	allocatable, used int64
-	// perNode is the part of used that DaemonSets and static pods take, which goes away with their node.
+	// daemonUsed is the part of used that DaemonSets and static pods take, which goes away with their node.
 	perNode int64
 }
 

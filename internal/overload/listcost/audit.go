@@ -39,7 +39,7 @@ func (a *auditLog) event(object []byte) {
 	}
 	a.found++
 	switch {
-	case !a.counts(&e):
+	case !a.counts(&e): // This verb or stage is not ranked.
 	case e.RequestReceivedTimestamp.IsZero() || e.StageTimestamp.Before(e.RequestReceivedTimestamp):
 		a.skipped++
 	default: // The audit ID alone does not identify a request: a client can set it.
@@ -48,7 +48,7 @@ func (a *auditLog) event(object []byte) {
 	}
 }
 
-// counts reports whether to count this event. A request is counted at its end, and a watch at its start.
+// trackStage tracks open requests, and reports whether to count this event: the end of a request or start of a watch.
 func (a *auditLog) counts(e *auditEvent) bool {
 	ended := e.Stage == "ResponseComplete" || e.Stage == "Panic"
 	switch e.Verb {

@@ -10,7 +10,7 @@ const (
 	anyUser                 = "*"
 )
 
-// Alike is the minimum number of similar users, such as nodes, that a ranking merges into one pattern.
+// MinUsersToMerge is the minimum number of similar users, such as nodes, that a ranking merges into one pattern.
 const Alike = 10
 
 // IsPattern reports whether a user is a pattern with a trailing asterisk, such as system:node:*.
@@ -26,8 +26,8 @@ func (k Key) patternKey() (Key, bool) {
 			return k, true
 		}
 	}
-	named := user != Unverified && user != Unknown && user != Other
-	return k, named && !strings.HasPrefix(user, "system:") && !strings.HasPrefix(user, "metapilot:")
+	identified := user != Unverified && user != Unknown && user != Other
+	return k, identified && !strings.HasPrefix(user, "system:") && !strings.HasPrefix(user, "metapilot:")
 }
 
 type userGroup struct {
@@ -35,7 +35,7 @@ type userGroup struct {
 	users   map[string]float64 // the same, by user
 }
 
-// Fold merges the users of one kind, such as nodes, that run the same program against the same resource, and ranks the
+// Fold merges the users of one kind, such as nodes, that use the same user agent on the same resource, and ranks the
 // result. minUsers is the smallest group to merge. A user with an outsized share of the cost is listed separately.
 func Fold(clients []Usage, minUsers int) []Usage {
 	groups := map[Key]*userGroup{}

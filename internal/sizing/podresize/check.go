@@ -157,25 +157,25 @@ func (r Replacement) estimate(pod *corev1.Pod, old []*corev1.Pod) *corev1.Pod {
 	if len(old) == 0 {
 		return pod
 	}
-	was := &old[0].Spec
-	pod.Spec.Containers = inherit(pod.Spec.Containers, was.Containers)
-	pod.Spec.InitContainers = inherit(pod.Spec.InitContainers, was.InitContainers)
-	pod.Spec.Overhead = union(was.Overhead, pod.Spec.Overhead)
+	previous := &old[0].Spec
+	pod.Spec.Containers = inherit(pod.Spec.Containers, previous.Containers)
+	pod.Spec.InitContainers = inherit(pod.Spec.InitContainers, previous.InitContainers)
+	pod.Spec.Overhead = union(previous.Overhead, pod.Spec.Overhead)
 	if pod.Spec.PriorityClassName == "" {
-		pod.Spec.PriorityClassName = was.PriorityClassName
+		pod.Spec.PriorityClassName = previous.PriorityClassName
 	}
 	return pod
 }
 
 func inherit(containers, old []corev1.Container) []corev1.Container {
-	for _, was := range old {
-		i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == was.Name })
+	for _, previous := range old {
+		i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == previous.Name })
 		if i < 0 {
-			containers = append(containers, was)
+			containers = append(containers, previous)
 			continue
 		}
 		have := &containers[i].Resources
-		have.Requests, have.Limits = union(was.Resources.Requests, have.Requests), union(was.Resources.Limits, have.Limits)
+		have.Requests, have.Limits = union(previous.Resources.Requests, have.Requests), union(previous.Resources.Limits, have.Limits)
 	}
 	return containers
 }

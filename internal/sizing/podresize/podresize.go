@@ -43,9 +43,9 @@ func Kills(pod *corev1.Pod, container string) (kills []Kill) {
 	if status == nil {
 		return nil
 	}
-	for _, end := range []*corev1.ContainerStateTerminated{status.LastTerminationState.Terminated, status.State.Terminated} {
-		if end != nil && end.Reason == oomKilled {
-			kills = append(kills, Kill{end.ContainerID, end.FinishedAt.Time, LimitAt(pod, container, end)})
+	for _, terminated := range []*corev1.ContainerStateTerminated{status.LastTerminationState.Terminated, status.State.Terminated} {
+		if terminated != nil && terminated.Reason == oomKilled {
+			kills = append(kills, Kill{terminated.ContainerID, terminated.FinishedAt.Time, LimitAt(pod, container, terminated)})
 		}
 	}
 	return kills
@@ -57,16 +57,16 @@ func Kills(pod *corev1.Pod, container string) (kills []Kill) {
 // not run, the kubelet reports the allocated resources and ends the resize (convertToAPIContainerStatuses,
 // computePodResizeAction), a busy node reports an exit seconds late, and a container that starts during a resize may
 // run in a pod cgroup with the old limit. In doubt, the lower of the two limits is returned.
-func LimitAt(pod *corev1.Pod, container string, end *corev1.ContainerStateTerminated) int64 {
+func LimitAt(pod *corev1.Pod, container string, terminated *corev1.ContainerStateTerminated) int64 {
 	last := lastResize(pod, container)
 	switch {
 	case last == nil:
 		return actualLimit(pod, container)
-	case end.ContainerID == last.LastExitID:
+	case terminated.ContainerID == last.LastExitID:
 		return last.LastExitLimit
-	case end.FinishedAt.Time.Before(last.At.Truncate(time.Second)):
+	case terminated.FinishedAt.Time.Before(last.At.Truncate(time.Second)):
 		return last.From
-	case !last.inEffectAt(end.FinishedAt.Time):
+	case !last.inEffectAt(terminated.FinishedAt.Time):
 		return lowerLimit(last.From, last.To)
 	case last.To != specLimit(pod, container):
 		return actualLimit(pod, container) // it was resized a moment ago, or by somebody else

@@ -50,13 +50,13 @@ func checkQuotas(ctx context.Context, c client.Client, d demand) (string, error)
 
 // exceeds returns a message like that of quota admission if the quota is exceeded, or "".
 func (d demand) exceeds(quota *corev1.ResourceQuota) string {
-	named, requested := parseQuotaRefusal(d.reported)
-	if named != quota.Name && !inScope(d.pod, quota) {
+	rejectingQuota, requested := parseQuotaRefusal(d.reported)
+	if rejectingQuota != quota.Name && !inScope(d.pod, quota) {
 		return ""
 	}
-	each := union(usage(d.pod), requested) // Prefer the API server's own figures to the estimate.
+	perPod := union(usage(d.pod), requested) // Prefer the API server's own figures to the estimate.
 	for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
-		need, hard, used := each[name].DeepCopy(), quota.Status.Hard[name], quota.Status.Used[name].DeepCopy()
+		need, hard, used := perPod[name].DeepCopy(), quota.Status.Hard[name], quota.Status.Used[name].DeepCopy()
 		if need.IsZero() {
 			continue
 		}

@@ -57,7 +57,7 @@ type Fleet struct {
 
 type amounts struct{ milliCPU, memory, pods int64 }
 
-// AddScaler counts the running components of a control plane. It ignores workloads that are sized in their template.
+// AddScaler counts the running components of a control plane. It skips workloads resized via their pod template.
 func (f *Fleet) AddScaler(cs *v1alpha1.ClusterScaler) {
 	counted := map[string]bool{} // Count each workload's pods once.
 	for i := range cs.Status.Components {
@@ -83,7 +83,7 @@ func (f *Fleet) AddScaler(cs *v1alpha1.ClusterScaler) {
 	}
 }
 
-// isSaving reports whether scale-down is on, and for a tenant also packing.
+// isSaving reports whether scale-down is on and, unless another operator owns the workload (Declared), also packing.
 func isSaving(cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent) bool {
 	auto := cs.Status.Mode == v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}
 	return auto && c.DryRunReason == "" && (c.Packed || c.Declared != nil)

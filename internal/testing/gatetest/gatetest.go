@@ -21,14 +21,14 @@ func Check(t *testing.T, op disruption.Operation, starts func(begin Begin) bool,
 		t.Fatalf("%s does not start although nothing is running", op)
 	}
 	rule := disruption.Table[slices.IndexFunc(disruption.Table, func(r disruption.Rule) bool { return r.Operation == op })]
-	for other := range runningMarkers(nil, nil) { // Only the keys are used.
-		if slices.Contains(skipped, other) {
+	for running := range runningMarkers(nil, nil) { // Only the keys are used.
+		if slices.Contains(skipped, running) {
 			continue
 		}
-		mustWait := slices.Contains(rule.WaitsFor, other) ||
-			other == disruption.Stopped && slices.Contains(rule.WaitsFor, disruption.Hibernation)
-		if starts(func(tc *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) { runningMarkers(tc, ec)[other]() }) == mustWait {
-			t.Errorf("%s during %s: started is %t, but the table has %v", op, other, mustWait, rule.WaitsFor)
+		mustWait := slices.Contains(rule.WaitsFor, running) ||
+			running == disruption.Stopped && slices.Contains(rule.WaitsFor, disruption.Hibernation)
+		if starts(func(tc *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) { runningMarkers(tc, ec)[running]() }) == mustWait {
+			t.Errorf("%s during %s: started is %t, but the table has %v", op, running, mustWait, rule.WaitsFor)
 		}
 	}
 }

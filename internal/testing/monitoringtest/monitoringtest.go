@@ -31,35 +31,35 @@ var extraFiles = map[string][]string{
 // common names the alerts and the dashboard for the metrics that all three controllers export.
 const common = "controllers"
 
-// fleetMetrics are those of the master-operator that other programs' alerts may use.
+// fleetMetrics are those of the master-operator that other components' alerts may use.
 var fleetMetrics = []string{"metapilot_tenant_ready", "metapilot_tenant_hibernated"}
 
-// Check verifies a program's alerts, dashboards and metrics reference against its metrics. Call it from cmd/<program>.
-func Check(t *testing.T, program string, exported ...prometheus.Collector) {
+// Check verifies a component's alerts, dashboards and metrics reference against its metrics. Call it from cmd/<name>.
+func Check(t *testing.T, component string, collectors ...prometheus.Collector) {
 	t.Helper()
-	known, used := labelsByMetric(exported), map[string]bool{}
-	for _, name := range append([]string{program}, extraFiles[program]...) {
+	known, used := labelsByMetric(collectors), map[string]bool{}
+	for _, name := range append([]string{component}, extraFiles[component]...) {
 		for _, q := range append(alerts(t, name), panels(t, name)...) {
 			q.check(t, known, used)
 		}
 	}
 	for name := range known {
 		if strings.HasPrefix(name, "metapilot_") && !used[name] {
-			t.Errorf("no alert and no panel of %s shows %s", program, name)
+			t.Errorf("no alert and no panel of %s shows %s", component, name)
 		}
 	}
-	checkReference(t, program, known)
+	checkReference(t, component, known)
 }
 
 // referenceRow captures the name and the labels in a row of the metrics reference.
 var referenceRow = regexp.MustCompile("(?m)^\\| `(\\w+)` \\|[^|]*\\|([^|]*)\\|")
 
 // checkReference compares the metrics reference, which is generated from the source, with what is registered.
-func checkReference(t *testing.T, program string, known map[string][]string) {
+func checkReference(t *testing.T, component string, known map[string][]string) {
 	t.Helper()
 	var documented, registered []string
-	text := doctest.Section(t, "reference/metrics.md", "## "+program)
-	if slices.Contains(extraFiles[program], common) {
+	text := doctest.Section(t, "reference/metrics.md", "## "+component)
+	if slices.Contains(extraFiles[component], common) {
 		text += "\n" + doctest.Section(t, "reference/metrics.md", "## All controllers")
 	}
 	for _, row := range referenceRow.FindAllStringSubmatch(text, -1) {
@@ -73,7 +73,7 @@ func checkReference(t *testing.T, program string, known map[string][]string) {
 	slices.Sort(documented)
 	slices.Sort(registered)
 	if !slices.Equal(documented, registered) {
-		t.Errorf("docs/reference/metrics.md lists\n%q\nbut %s exports\n%q\nrun make generate", documented, program, registered)
+		t.Errorf("docs/reference/metrics.md lists\n%q\nbut %s exports\n%q\nrun make generate", documented, component, registered)
 	}
 }
 
@@ -84,7 +84,7 @@ func read(t *testing.T, folder, file string, unmarshal func([]byte, any) error, 
 	require.NoError(t, unmarshal(raw, into))
 }
 
-func alerts(t *testing.T, program string) (all []query) {
+func alerts(t *testing.T, component string) (all []query) {
 	t.Helper()
 	var file struct {
 		Groups []struct {
@@ -94,7 +94,7 @@ func alerts(t *testing.T, program string) (all []query) {
 			}
 		}
 	}
-	read(t, "alerts", program+".yaml", yaml.Unmarshal, &file)
+	read(t, "alerts", component+".yaml", yaml.Unmarshal, &file)
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
 			all = append(all, query{r.Alert, r.Expr, r.Annotations["summary"] + r.Annotations["description"]})
@@ -106,7 +106,7 @@ func alerts(t *testing.T, program string) (all []query) {
 // intervals substitutes Grafana's variables.
 var intervals = strings.NewReplacer("$__rate_interval", "1m", "$__range", "1h")
 
-func panels(t *testing.T, program string) (all []query) {
+func panels(t *testing.T, component string) (all []query) {
 	t.Helper()
 	var file struct {
 		Panels []struct {
@@ -114,7 +114,7 @@ func panels(t *testing.T, program string) (all []query) {
 			Targets []struct{ Expr, LegendFormat string }
 		}
 	}
-	read(t, "dashboards", program+".json", json.Unmarshal, &file)
+	read(t, "dashboards", component+".json", json.Unmarshal, &file)
 	for _, p := range file.Panels {
 		for _, target := range p.Targets {
 			all = append(all, query{p.Title, intervals.Replace(target.Expr), target.LegendFormat})
@@ -130,11 +130,11 @@ var (
 	implicitLabels  = []string{"job", "instance", "le"}                                   // not in any descriptor
 )
 
-func labelsByMetric(exported []prometheus.Collector) map[string][]string {
+func labelsByMetric(collectors []prometheus.Collector) map[string][]string {
 	all := make(chan *prometheus.Desc)
 	go func() {
 		defer close(all)
-		for _, c := range exported {
+		for _, c := range collectors {
 			c.Describe(all)
 		}
 	}()

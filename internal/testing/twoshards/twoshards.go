@@ -20,7 +20,7 @@ import (
 // Label puts a TenantCluster into the second shard, whatever its value.
 const Label = "metapilot.io/shard"
 
-// Shard is one of the two shards. A nil *Shard stands for a program without sharding.
+// Shard is one of the two shards. A nil *Shard stands for a controller without sharding.
 type Shard struct {
 	// Intercept, if set, is called before each request. If it returns an error, the request fails.
 	Intercept func(*http.Request) error
@@ -30,20 +30,20 @@ type Shard struct {
 	writes []string
 }
 
-// New returns the default shard and the labeled one. tenant is an empty TenantCluster as the program caches it. There
-// is no leader election and claims outlast the test, so a tenant moves only when it is handed over.
-func New(program string, tenant client.Object, rules []shard.CacheRule) (unlabeled, labeled *Shard) {
-	with := func(operator selection.Operator) *Shard {
+// New returns the default shard and the labeled one. tenant is an empty TenantCluster as the manager caches it. There
+// is no leader election and shard claims last an hour, so a tenant moves only when it is handed over.
+func New(controller string, tenant client.Object, rules []shard.CacheRule) (unlabeled, labeled *Shard) {
+	newShard := func(operator selection.Operator) *Shard {
 		requirement, err := labels.NewRequirement(Label, operator, nil)
 		if err != nil {
 			panic(err) // the label is a constant
 		}
 		return &Shard{config: shard.Config{
-			Program: program, Selector: labels.NewSelector().Add(*requirement), Tenant: tenant, CacheRules: rules,
+			Program: controller, Selector: labels.NewSelector().Add(*requirement), Tenant: tenant, CacheRules: rules,
 			Namespace: "default", LeaseDuration: time.Hour,
 		}}
 	}
-	return with(selection.DoesNotExist), with(selection.Exists)
+	return newShard(selection.DoesNotExist), newShard(selection.Exists)
 }
 
 // NewManager is ctrl.NewManager for the shard.

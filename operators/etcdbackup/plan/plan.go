@@ -126,7 +126,7 @@ type Plan struct {
 	Agent, Drill Change
 	// RequestSnapshot passes Observed.Request to the agent.
 	RequestSnapshot bool
-	// Status is the new status, except for its conditions. At rest it equals the stored one.
+	// Status is the new status, except for its conditions. It equals the stored one if no write is due.
 	Status v1alpha1.EtcdBackupStatus
 	// Latest is Status with the agent's latest progress, for the metrics.
 	Latest     v1alpha1.EtcdBackupStatus

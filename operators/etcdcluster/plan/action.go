@@ -23,7 +23,7 @@ type Plan struct {
 	ApplyingSpec bool
 	// AtRest is true if the cluster is healthy and there is nothing to do.
 	AtRest bool
-	// Recheck is when to observe a cluster again that is not at rest.
+	// Recheck is the delay before the next reconcile. It is ignored if AtRest is true.
 	Recheck time.Duration
 	// DesiredMembers and HealthyMembers count voters.
 	DesiredMembers, HealthyMembers int

@@ -23,7 +23,7 @@ func isNot(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
 }
 
-// stored returns a condition of the cluster's status, or the zero value.
+// storedCondition returns a condition of the cluster's status, or the zero value.
 func (c *cluster) stored(conditionType string) metav1.Condition {
 	return *cmp.Or(apimeta.FindStatusCondition(c.Cluster.Status.Conditions, conditionType), &metav1.Condition{})
 }
@@ -47,7 +47,7 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 	return all
 }
 
-// withWorkload returns the problem from WorkloadReady in place of s, if s is unset or only waits while that is Stalled.
+// withWorkload picks what to report. WorkloadReady's problem replaces an unset s and, if Stalled, an s that only waits.
 func (c *cluster) withWorkload(s step) step {
 	workload := c.workloadProblem()
 	if workload.Stalled && c.available().Reason == NoQuorumReason { // An older problem must not hide an outage.

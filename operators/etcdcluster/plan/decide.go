@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 )
 
-// Intervals at which a cluster is observed unless it is at rest, which means healthy with nothing to do.
+// Requeue intervals for a cluster that is unhealthy or has work pending.
 const (
 	recheckAfterAction = 200 * time.Millisecond
 	recheckFast        = time.Second
@@ -32,13 +32,13 @@ func Decide(o Observed) Plan {
 	if o.Cluster.Status.Lock != nil {
 		return c.locked(p)
 	}
-	loss := c.checkIdentity(&p.Status)
+	dataLoss := c.checkIdentity(&p.Status)
 	if p.Status.Hibernated || c.mayHibernate() {
-		return c.hibernated(p, loss)
+		return c.hibernated(p, dataLoss)
 	}
-	s := firstOf(func() step { return loss }, c.withoutQuorum, c.bootstrap, c.nextChange)
+	s := firstOf(func() step { return dataLoss }, c.withoutQuorum, c.bootstrap, c.nextChange)
 	p.Actions, p.Expansions = s.actions, c.expansions()
-	p.Status.Replicas = c.replicas(loss.isSet())
+	p.Status.Replicas = c.replicas(dataLoss.isSet())
 	c.report(&p, s)
 	p.AtRest = !s.isSet() && c.isComplete() && len(p.Expansions) == 0 && len(c.growingClaims()) == 0
 	p.Recheck = c.recheck(p, s)
@@ -84,23 +84,23 @@ func (c *cluster) mostUrgent() step {
 		checks = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
 	}
 	// The first check with actions wins. One that only waits must not block a later one, which may resolve it.
-	var reported step
+	var toReport step
 	for _, check := range checks {
 		s := c.unlessPaused(check())
 		if slices.Contains(disruptions, s.Reason) && (c.disruption == "" || len(s.actions) > 0) {
 			c.disruption = s.Reason
 		}
 		if len(s.actions) > 0 {
-			if reported.Stalled {
-				s.Problem = reported.Problem
+			if toReport.Stalled {
+				s.Problem = toReport.Problem
 			}
 			return s
 		}
-		if !reported.isSet() || (s.Stalled && !reported.Stalled) {
-			reported = s
+		if !toReport.isSet() || (s.Stalled && !toReport.Stalled) {
+			toReport = s
 		}
 	}
-	return reported
+	return toReport
 }
 
 func (c *cluster) unlessPaused(s step) step {
@@ -138,7 +138,7 @@ func (c *cluster) replicas(dataLost bool) *int32 {
 	current := *cmp.Or(stored, &c.Workload.Replicas)
 	needed := c.neededReplicas()
 	switch {
-	case c.source != nil && !dataLost: // With quorum the member list is current, so pods that it lacks may go.
+	case c.source != nil && !dataLost: // With quorum the member list is current, so pods of non-members may be removed.
 		needed = max(needed, min(current, c.Desired))
 	case current > 0: // Without quorum the member list may be outdated, so no pod is given up.
 		needed = max(needed, current)
@@ -178,7 +178,7 @@ func (c *cluster) recheck(p Plan, s step) time.Duration {
 	return recheckSlow
 }
 
-// running returns the operations that are under way on the cluster and on its tenant.
+// runningOperations returns the operations that are under way on the cluster and on its tenant.
 func (c *cluster) running() disruption.Running {
 	r := disruption.Of(c.Tenant, c.Cluster)
 	if c.RollingOut {

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// noteWake records the end of a hibernation. If the tenant could not be read (Names is empty), the hibernation goes on.
+// recordWake ends the hibernation in the status, unless the tenant could not be read (Names is empty).
 func (c *cluster) noteWake(status *v1alpha1.EtcdClusterStatus) {
 	if status.Hibernated && !c.Hibernate && c.Names.Name != "" {
 		status.Hibernated, status.WakeTime = false, &metav1.Time{Time: c.Now.Truncate(time.Second)}
@@ -23,11 +23,11 @@ func (c *cluster) mayHibernate() bool {
 	return c.Hibernate && !atRisk && !c.Workload.Bootstrapping
 }
 
-// hibernated is the plan for stopped members: it only reports lost data. status.replicas stays, so all wake at once.
-func (c *cluster) hibernated(p Plan, loss step) Plan {
+// hibernated is the plan for stopped members. It takes no action, and keeps status.replicas so that all wake together.
+func (c *cluster) hibernated(p Plan, dataLoss step) Plan {
 	const message = "the members are stopped while the tenant hibernates"
 	p.Status.Hibernated = true
-	s := firstOf(func() step { return loss }, c.lostWhileStopped)
+	s := firstOf(func() step { return dataLoss }, c.lostWhileStopped)
 	c.report(&p, s)
 	for i := range p.Status.Members {
 		if m := &p.Status.Members[i]; !m.Healthy && !s.isSet() {
@@ -42,7 +42,7 @@ func (c *cluster) hibernated(p Plan, loss step) Plan {
 			isNot(v1alpha1.MembersHealthyCondition, v1alpha1.HibernatedReason, message),
 		}
 	}
-	// The first hibernated plan is never AtRest, which makes the controller read the volumes afresh for it.
+	// AtRest (nothing to do) stays false until Hibernated is stored, so that the controller rereads the PVCs first.
 	p.AtRest = c.Cluster.Status.Hibernated && !slices.ContainsFunc(c.Workload.Slots, func(s Slot) bool { return s.Pod != nil })
 	p.ApplyingSpec, p.Recheck = false, recheckSlow
 	return p

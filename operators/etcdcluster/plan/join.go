@@ -36,7 +36,7 @@ func (c *cluster) staleGrant() step {
 	return progress(c.joinReason(), "deleting the unused ConfigMap "+c.Names.JoinConfigMap(), c.revoke()...)
 }
 
-// advanceLearner takes the learner to its promotion, or removes it so that the join starts over.
+// advanceLearner returns the next step toward promoting the learner, or removes a failed one so that the join restarts.
 func (c *cluster) advanceLearner() step {
 	m, found := c.learner()
 	if !found {

@@ -37,26 +37,26 @@ func (c *cluster) checkIdentity(status *v1alpha1.EtcdClusterStatus) step {
 	return step{}
 }
 
-// compareWithSource compares the identity with c.source, the most advanced member that served a linearizable read.
+// updateIdentity records the cluster ID and revision that the quorum serves, or sets DataLoss if the revision went back.
 func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
-	found := v1alpha1.EtcdIdentity{ClusterID: hex(c.source.ClusterID), Revision: c.revision()}
+	served := v1alpha1.EtcdIdentity{ClusterID: hex(c.source.ClusterID), Revision: c.revision()}
 	switch {
 	case c.identity == nil:
-		found.ID = c.newIdentityID()
-		if found.ID == "" {
+		served.ID = c.newIdentityID()
+		if served.ID == "" {
 			return
 		}
 	case c.identity.ClusterID == "" || c.Cluster.Annotations[v1alpha1.AcceptDataLossAnnotation] == c.lossToken():
-		found.ID, status.DataLoss = c.identity.ID, nil
+		served.ID, status.DataLoss = c.identity.ID, nil
 	case status.DataLoss != nil || !c.isRecorded(c.source):
 		return
-	case found.Revision < c.identity.Revision:
-		status.DataLoss = &v1alpha1.EtcdDataLoss{Expected: *c.identity, Revision: found.Revision}
+	case served.Revision < c.identity.Revision:
+		status.DataLoss = &v1alpha1.EtcdDataLoss{Expected: *c.identity, Revision: served.Revision}
 		return
 	default:
-		found.ID = c.identity.ID
+		served.ID = c.identity.ID
 	}
-	c.identity, status.Identity = &found, &found
+	c.identity, status.Identity = &served, &served
 }
 
 // newIdentityID returns the ID to record, or "" while a new cluster waits for members: recording one ends bootstrap.
@@ -210,8 +210,8 @@ func (c *cluster) quorumLost(lost []member, causes string) step {
 // stillUnrecoverable keeps a stored Stalled condition while crashing containers restart and briefly show no error.
 func (c *cluster) stillUnrecoverable() step {
 	stalled := c.stored(v1alpha1.StalledCondition)
-	final := []string{v1alpha1.DataLostReason, v1alpha1.QuorumLostReason, v1alpha1.NoSpaceReason}
-	if !slices.Contains(final, stalled.Reason) || len(c.members) == 0 {
+	unrecoverableReasons := []string{v1alpha1.DataLostReason, v1alpha1.QuorumLostReason, v1alpha1.NoSpaceReason}
+	if !slices.Contains(unrecoverableReasons, stalled.Reason) || len(c.members) == 0 {
 		return step{}
 	}
 	return stall(stalled.Reason, stalled.Message)

@@ -64,7 +64,7 @@ func (c *cluster) whyReplace(m member) string {
 	return c.whyUnresponsive(m)
 }
 
-// whyUnresponsive returns why a running but unhealthy member is replaced. It is kept while another's volume is deleted.
+// whyUnresponsive returns why a running but unhealthy member is replaced. It is "" while a peer is losing its volume.
 func (c *cluster) whyUnresponsive(m member) string {
 	if _, atRisk := c.find(func(other member) bool { return other.ID != m.ID && isLosingVolume(other) }); atRisk {
 		return ""
@@ -157,8 +157,8 @@ func (c *cluster) removeExcess() step {
 }
 
 func (c *cluster) awaitsClients() bool {
-	since := c.stored(v1alpha1.ReconcilingCondition)
-	return c.MembersInUse > c.Desired && (since.Status == "" || !c.hasElapsed(since.LastTransitionTime.Time, clientGrace))
+	reconciling := c.stored(v1alpha1.ReconcilingCondition)
+	return c.MembersInUse > c.Desired && (reconciling.Status == "" || !c.hasElapsed(reconciling.LastTransitionTime.Time, clientGrace))
 }
 
 // isLosingVolume reports whether a member will lose its data when its pod ends.

@@ -27,11 +27,11 @@ func (c *cluster) requestedMove() step {
 		return step{}
 	}
 	why := "NodeOperation " + request.Operation + " is draining its node"
-	original := m.Pod != nil && m.Pod.UID == request.PodUID && !m.Pod.Terminating
+	hasOriginalPod := m.Pod != nil && m.Pod.UID == request.PodUID && !m.Pod.Terminating
 	switch {
-	case request.Replace && !m.healthy && (!original || !m.Pod.running() || m.Node.Down):
+	case request.Replace && !m.healthy && (!hasOriginalPod || !m.Pod.running() || m.Node.Down):
 		return c.replace(m, why)
-	case original:
+	case hasOriginalPod:
 		return c.evict(m, *request, why)
 	}
 	return step{}

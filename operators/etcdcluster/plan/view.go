@@ -21,13 +21,13 @@ const (
 type cluster struct {
 	Observed
 	identity *v1alpha1.EtcdIdentity
-	// source is the most advanced probe that served a linearizable read. It is nil without quorum.
+	// quorumProbe is the most advanced probe that served a linearizable read. It is nil without quorum.
 	source *Probe
 	// members is etcd's member list, or without quorum the last known one.
 	members []member
-	// disruption is the new value of status.disruption. mostUrgent sets it.
+	// disruption is the new value of status.disruption. chooseMostUrgentStep sets it.
 	disruption string
-	// note extends the message of Ready.
+	// readyMessageSuffix is appended to the message of the Ready condition.
 	note string
 }
 
@@ -38,7 +38,7 @@ type member struct {
 	ordinal  int32
 	name     string
 	endpoint string
-	// probe is the response of this very member, and nil if there is none.
+	// probe is the response that carried this member's ID, or nil if there is none.
 	probe          *Probe
 	healthy        bool
 	unhealthySince time.Time
@@ -59,7 +59,7 @@ func hex(id uint64) string { return strconv.FormatUint(id, 16) }
 
 func (c *cluster) imported() bool { return c.Cluster.Spec.Imported != nil }
 
-// isRecorded reports whether a probe comes from the cluster whose identity is recorded.
+// hasRecordedClusterID reports whether a probe comes from the cluster whose identity is recorded.
 func (c *cluster) isRecorded(p *Probe) bool {
 	return c.identity != nil && c.identity.ClusterID == hex(p.ClusterID)
 }
@@ -178,7 +178,7 @@ func (c *cluster) quorum() int { return len(c.voters())/2 + 1 }
 
 func (c *cluster) isLeader(m member) bool { return c.source != nil && c.source.LeaderID == m.ID }
 
-// isComplete reports whether exactly the desired members exist, and all of them vote and are healthy.
+// allDesiredHealthy reports whether exactly the desired members exist, and all of them vote and are healthy.
 func (c *cluster) isComplete() bool {
 	healthy := len(c.healthyVoters())
 	return healthy > 0 && healthy == len(c.members) && healthy == c.desiredCount()

@@ -18,20 +18,20 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
-func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (failed error) {
+func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (errs error) {
 	for _, o := range objects {
 		// No grace period: the only pod here is the preflight pod, and on a dead node it would block its successor.
-		failed = errors.Join(failed, client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object), client.GracePeriodSeconds(0))))
+		errs = errors.Join(errs, client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object), client.GracePeriodSeconds(0))))
 	}
-	return failed
+	return errs
 }
 
-// applier returns an Applier that compares objects with the cache, but the StatefulSet with the one the plan has seen.
-func (r *Reconciler) applier(cache client.Client, l *liveSet) apply.Applier {
-	return apply.Applier{Client: observedSet{cache, l.set}, Owner: fieldManager, History: r.writes.Of(l.cluster)}
+// applier returns an Applier that detects drift against the cache, and for the StatefulSet against the observed copy.
+func (r *Reconciler) applier(cache client.Client, live *liveSet) apply.Applier {
+	return apply.Applier{Client: observedSet{cache, live.set}, Owner: fieldManager, History: r.writes.Of(live.cluster)}
 }
 
-// observedSet reads the observed StatefulSet, so that a later resize by the cluster-scaler is not reverted as drift.
+// observedSet is a client that returns the StatefulSet as the plan saw it, so a later resize is not reverted as drift.
 type observedSet struct {
 	client.Client
 	set *appsv1.StatefulSet
@@ -54,38 +54,38 @@ func (c observedSet) Apply(ctx context.Context, config runtime.ApplyConfiguratio
 	return c.Client.Apply(ctx, config, opts...)
 }
 
-// converge applies the objects, and then restarts a member unless an object other than the budget has failed.
-func (r *Reconciler) converge(ctx context.Context, cache client.Client, l *liveSet, objects []metav1.Object, step disruption.Step) (failed error) {
+// applyAndRestart applies the objects, then restarts a member. Any error, except on the PDB, skips the restart.
+func (r *Reconciler) converge(ctx context.Context, cache client.Client, live *liveSet, objects []metav1.Object, step disruption.Step) (errs error) {
 	for _, o := range objects {
 		var err error
 		if pod, isPreflight := o.(*corev1.Pod); isPreflight {
-			err = r.startPreflight(ctx, l, pod)
+			err = r.startPreflight(ctx, live, pod)
 		} else {
-			_, err = r.applier(cache, l).Apply(ctx, o.(client.Object))
+			_, err = r.applier(cache, live).Apply(ctx, o.(client.Object))
 		}
 		if _, isBudget := o.(*policyv1.PodDisruptionBudget); err != nil && !isBudget {
 			step = disruption.Step{}
 		}
-		failed = errors.Join(failed, err)
+		errs = errors.Join(errs, err)
 	}
 	if step.Restart == "" {
-		return failed
+		return errs
 	}
-	restart := member.Restart{Pod: l.podsByName[step.Restart]}
+	restart := member.Restart{Pod: live.podsByName[step.Restart]}
 	if step.MoveLeader {
 		restart.Leader = member.EndpointOf(restart.Pod)
 	}
-	if err := l.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
-		return errors.Join(failed, err)
+	if err := live.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
+		return errors.Join(errs, err)
 	}
-	r.Recorder.Eventf(l.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
+	r.Recorder.Eventf(live.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
 		"Restarting %s, because its pod template changed", step.Restart)
-	return failed
+	return errs
 }
 
 // startPreflight creates the pod that tries a new template. If admission refuses it, Create returns that error.
-func (r *Reconciler) startPreflight(ctx context.Context, l *liveSet, pod *corev1.Pod) error {
-	if _, err := member.AdmitPreflight(ctx, r.Client, pod, l.replacement.Size); err != nil {
+func (r *Reconciler) startPreflight(ctx context.Context, live *liveSet, pod *corev1.Pod) error {
+	if _, err := member.AdmitPreflight(ctx, r.Client, pod, live.replacement.Size); err != nil {
 		return err
 	}
 	return agentrun.Create(ctx, r.Client, pod)

@@ -60,31 +60,31 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	dryRunErr := r.observeRollout(ctx, s)
 	p := plan.Decide(s.Observed, r.Config)
-	if dryRunErr != nil { // Only restarts wait for a broken webhook on pods. A hibernation or restore must not.
+	if dryRunErr != nil { // The pod dry run failed. Skip restarts, but let a hibernation or restore proceed.
 		p.Restart = disruption.Step{}
 	}
-	o := outcome{condition: p.Condition, rollingOut: s.rollingOut}
+	result := outcome{condition: p.Condition, rollingOut: s.rollingOut}
 	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
-		o.bootstrapped, o.historyDigest = p.Bootstrapped, p.HistoryDigest
+		result.bootstrapped, result.historyDigest = p.Bootstrapped, p.HistoryDigest
 		err = r.issueAndConverge(ctx, s, p)
 	}
-	return r.finish(ctx, ec, o, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(dryRunErr, err))
+	return r.finish(ctx, ec, result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(dryRunErr, err))
 }
 
-func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (failed error) {
+func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {
 	for _, name := range p.MarkInitialized {
-		failed = errors.Join(failed, r.markInitialized(ctx, s.secrets[name]))
+		errs = errors.Join(errs, r.markInitialized(ctx, s.secrets[name]))
 	}
-	return errors.Join(failed, r.remove(ctx, p.Remove))
+	return errors.Join(errs, r.remove(ctx, p.Remove))
 }
 
-func (r *Reconciler) issueAndConverge(ctx context.Context, s *snapshot, p plan.Plan) (failed error) {
+func (r *Reconciler) issueAndConverge(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {
 	for _, request := range p.Issue {
 		if err := r.issue(ctx, s, request); err != nil {
-			failed, p.Restart = errors.Join(failed, err), disruption.Step{}
+			errs, p.Restart = errors.Join(errs, err), disruption.Step{}
 		}
 	}
-	return errors.Join(failed, r.converge(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
+	return errors.Join(errs, r.converge(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
 }
 
 // standaloneCluster returns the EtcdCluster if it has spec.managed, or nil. It bypasses the cache to see status.lock.

@@ -39,12 +39,12 @@ func (r *Reconciler) setFinalizer(ctx context.Context, ec *v1alpha1.EtcdCluster,
 // finds nothing to adopt.
 func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (reconcile.Result, error) {
 	if deletesData(ec) && controllerutil.ContainsFinalizer(ec, finalizer) {
-		user, err := r.gatewayUsing(ctx, ec)
+		gatewayOwner, err := r.gatewayUsing(ctx, ec)
 		if err != nil {
 			return reconcile.Result{}, err
 		}
-		if user != "" {
-			return reconcile.Result{RequeueAfter: inUseInterval}, r.reportInUse(ctx, ec, user)
+		if gatewayOwner != "" {
+			return reconcile.Result{RequeueAfter: inUseInterval}, r.reportInUse(ctx, ec, gatewayOwner)
 		}
 		s, err := r.readObjects(ctx, ec)
 		if err != nil {
@@ -65,7 +65,7 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
 		"waiting for StatefulSet "+s.StatefulSet.Name+" to scale to 0 before its volumes are deleted")
 }
 
-// gatewayUsing names an EtcdCluster whose gateway has ec as a backend, so ec may hold the only current data; or "".
+// gatewayUsing returns the EtcdCluster whose gateway routes to ec, or "". If there is one, ec may hold its only data.
 func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
 	var list v1alpha1.EtcdClusterList
 	if err := r.Client.List(ctx, &list, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {
@@ -81,11 +81,11 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 	return "", nil
 }
 
-func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, user string) error {
+func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, gatewayOwner string) error {
 	return r.reportProblem(ctx, ec, InUseReason, fmt.Sprintf(
 		"deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
 			"set deletionPolicy to Retain and create this EtcdCluster again, or roll back a migration whose soak has not ended. "+
-			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", user))
+			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", gatewayOwner))
 }
 
 func (r *Reconciler) reportProblem(ctx context.Context, ec *v1alpha1.EtcdCluster, reason, message string) error {

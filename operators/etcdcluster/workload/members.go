@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
-// liveSet holds the objects of a cluster that a plan is carried out on.
+// liveSet holds a cluster's StatefulSet, pods and other objects as they were read for this reconcile.
 type liveSet struct {
 	cluster    *v1alpha1.EtcdCluster
 	set        *appsv1.StatefulSet // nil if there is none
@@ -31,49 +31,49 @@ type liveSet struct {
 	access member.Access
 }
 
-// examine probes the members if a pod is outdated. It returns why a missing or replacement pod is refused, or "".
-func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod) (refusal string, err error) {
-	w := etcdset.Workload{Spec: etcdset.Spec{Meta: l.set.ObjectMeta}, Deployed: etcdset.ReadDeployed(l.set), Pods: pods}
+// probeAndCheckAdmission probes the members if a pod is outdated, and returns why a new pod is rejected, or "".
+func (r *Reconciler) examine(ctx context.Context, live *liveSet, pods []etcdset.Pod) (refusal string, err error) {
+	w := etcdset.Workload{Spec: etcdset.Spec{Meta: live.set.ObjectMeta}, Deployed: etcdset.ReadDeployed(live.set), Pods: pods}
 	outdated := w.Outdated()
 	if len(outdated) > 0 {
-		r.probeMembers(ctx, l, pods)
+		r.probeMembers(ctx, live, pods)
 	}
 	if missing := w.MissingPods(); len(missing) > 0 {
-		return r.createFailure(ctx, l.set, missing), nil
+		return r.createFailure(ctx, live.set, missing), nil
 	}
 	if len(outdated) == 0 {
 		return "", nil
 	}
-	pod := l.podsByName[outdated[0].Name]
-	refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, l.replacement)
-	if refusal != "" && l.replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
-		err = podresize.RefuseReplacement(ctx, r.Client, pod, l.replacement, refusal, r.Clock.Now())
+	pod := live.podsByName[outdated[0].Name]
+	refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, live.replacement)
+	if refusal != "" && live.replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
+		err = podresize.RefuseReplacement(ctx, r.Client, pod, live.replacement, refusal, r.Clock.Now())
 	}
 	return refusal, err
 }
 
-// probeMembers gets the state of the ready members. One that cannot be probed is not healthy.
-func (r *Reconciler) probeMembers(ctx context.Context, l *liveSet, pods []etcdset.Pod) {
-	target, err := etcdaccess.Resolve(ctx, r.Direct, l.cluster)
+// probeMembers sets Healthy and Leader on the ready pods. A member that cannot be probed stays unhealthy.
+func (r *Reconciler) probeMembers(ctx context.Context, live *liveSet, pods []etcdset.Pod) {
+	target, err := etcdaccess.Resolve(ctx, r.Direct, live.cluster)
 	if err == nil {
-		l.access, err = member.AccessTo(ctx, r.Direct, target, r.Dialer)
+		live.access, err = member.AccessTo(ctx, r.Direct, target, r.Dialer)
 	}
 	if err != nil {
-		return // A condition reports the CA.
+		return // A missing or invalid CA is reported separately, in a condition.
 	}
 	var ready []*etcdset.Pod
 	var endpoints []string
 	for i, pod := range pods {
 		if pod.Ready {
-			ready, endpoints = append(ready, &pods[i]), append(endpoints, member.EndpointOf(l.podsByName[pod.Name]))
+			ready, endpoints = append(ready, &pods[i]), append(endpoints, member.EndpointOf(live.podsByName[pod.Name]))
 		}
 	}
-	for i, state := range l.access.Probe(ctx, endpoints) {
+	for i, state := range live.access.Probe(ctx, endpoints) {
 		ready[i].Healthy, ready[i].Leader = state.Linearized, state.Leads()
 	}
 }
 
-// createFailure finds out why members have no pod. A StatefulSet reports a refused pod or claim only in events.
+// findPodCreationError returns why members have no pod. A StatefulSet reports a rejected pod or PVC only in events.
 func (r *Reconciler) createFailure(ctx context.Context, set *appsv1.StatefulSet, missing []string) string {
 	var events corev1.EventList
 	err := r.Direct.List(ctx, &events, client.InNamespace(set.Namespace), client.MatchingFields{"involvedObject.uid": string(set.UID)})
@@ -81,7 +81,7 @@ func (r *Reconciler) createFailure(ctx context.Context, set *appsv1.StatefulSet,
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to list the events of the etcd StatefulSet")
 	}
 	for _, pod := range missing {
-		// In any replacement of a member, the StatefulSet controller waits for the old claim to go.
+		// Ignore "is being deleted": waiting for the old PVC to go is normal when a member is replaced.
 		if e := lastCreateEvent(events.Items, pod); e.Reason == v1alpha1.FailedCreateReason && !strings.HasSuffix(e.Message, " is being deleted") {
 			return agentpod.Truncate(e.Message)
 		}

@@ -35,10 +35,10 @@ type snapshot struct {
 func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) (*snapshot, error) {
 	s := &snapshot{secrets: map[string]*corev1.Secret{}, liveSet: liveSet{cluster: ec, podsByName: map[string]*corev1.Pod{}}}
 	s.Cluster, s.Now, s.RetryToken = ec, r.Clock.Now(), ec.Annotations[fluxmeta.ReconcileRequestAnnotation]
-	var failed error
+	var errs error
 	read := func(name string, into client.Object) bool {
 		err := r.Direct.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: name}, into)
-		failed = errors.Join(failed, client.IgnoreNotFound(err))
+		errs = errors.Join(errs, client.IgnoreNotFound(err))
 		return err == nil && s.trackOwnership(into)
 	}
 	names := plan.Names(ec)
@@ -71,10 +71,10 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 			s.secrets[name] = secret
 		}
 	}
-	return s, failed
+	return s, errs
 }
 
-// secretNames lists the CAs last, so that a deletion removes the evidence of earlier data last.
+// secretNames lists the cluster's Secrets in deletion order. The CAs go last, as they show that the cluster had data.
 func (r *Reconciler) secretNames(ec *v1alpha1.EtcdCluster) (names []string) {
 	for _, source := range r.Config.PullSecrets {
 		names = append(names, plan.PullSecretCopy(ec, source))
@@ -118,7 +118,7 @@ func (r *Reconciler) readPullSecrets(ctx context.Context, s *snapshot) error {
 	return nil
 }
 
-// findBackup looks for evidence of earlier data when the cluster's own objects hold none.
+// findBackup sets s.Backup if the cluster has no certificates but an EtcdBackup holds its data: it must not start empty.
 func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 	if len(s.Certificates) > 0 {
 		return nil
@@ -135,7 +135,7 @@ func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 	return nil
 }
 
-// observeRollout leaves resizing in place to the cluster-scaler, and finds the pods that need a restart for their size.
+// observeRollout finds the pods that need a restart: those that are outdated, or cannot be resized in place.
 func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error) {
 	if s.set == nil || len(s.Conflicts) > 0 || len(s.set.Spec.Template.Spec.Containers) == 0 {
 		return nil

@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
-// outcome is this controller's part of the status.
+// outcome holds the fields of the EtcdCluster's status that this controller owns. condition is WorkloadReady.
 type outcome struct {
 	condition                metav1.Condition
 	rollingOut, bootstrapped bool
@@ -39,19 +39,19 @@ func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time
 	s.TemplateHistoryDigest = cmp.Or(o.historyDigest, s.TemplateHistoryDigest)
 }
 
-// finish writes the status. actErr replaces the condition, unless that reports a problem that needs a user. An
+// reportAndRequeue writes the status. actErr replaces the condition, unless that already needs a user's action. An
 // admission refusal is not returned as an error, because the work queue's back-off would delay recovery by minutes.
 func (r *Reconciler) finish(
 	ctx context.Context, ec *v1alpha1.EtcdCluster, o outcome, recheck time.Duration, actErr error,
 ) (reconcile.Result, error) {
-	harmless := []string{etcdset.UpToDateReason, etcdset.ProgressingReason, etcdset.RollingOutReason}
+	replaceableReasons := []string{etcdset.UpToDateReason, etcdset.ProgressingReason, etcdset.RollingOutReason}
 	switch {
 	case agentrun.IsRefused(actErr):
 		refused := etcdset.Problem{
 			Reason: v1alpha1.ObjectRefusedReason, Message: actErr.Error() + "; change the spec, or the quota or policy that rejects it",
 		}
 		o.condition, recheck, actErr = refused.Condition(), refused.Recheck(), nil
-	case actErr != nil && !apierrors.IsConflict(actErr) && slices.Contains(harmless, o.condition.Reason):
+	case actErr != nil && !apierrors.IsConflict(actErr) && slices.Contains(replaceableReasons, o.condition.Reason):
 		o.condition = etcdset.Problem{Reason: etcdset.ActFailedReason, Message: agentpod.Truncate(actErr.Error())}.Condition()
 	}
 	if err := errors.Join(actErr, r.report(ctx, ec, o)); err != nil {

@@ -38,7 +38,7 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	p, dryRunErr := r.decideForTenant(ctx, t)
 	o := t.outcome(p)
 	err = r.remove(ctx, p.Remove)
-	if err != nil && t.Bootstrapping { // An empty member could still start a new cluster.
+	if err != nil && t.Bootstrapping { // The bootstrap ConfigMap may remain, which lets a member start empty.
 		o.bootstrapped, o.historyDigest = false, ""
 	} else {
 		err = errors.Join(err, r.converge(ctx, r.Client, &t.liveSet, p.Apply, p.Restart))

@@ -37,7 +37,7 @@ func isPaused(tc *v1alpha1.TenantCluster) bool {
 	return apimeta.IsStatusConditionTrue(tc.Status.Conditions, "Paused")
 }
 
-// readTenant reads everything but the claims. It returns nil while the tenant's controller has not stored a current Spec.
+// readTenant reads a tenant's etcd, except for its PVCs. It returns nil if there is nothing to reconcile yet.
 func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key client.ObjectKey) (*tenantEtcd, error) {
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, reader, key)
 	if ec == nil || ec.Spec.Tenant == nil || !ec.DeletionTimestamp.IsZero() {
@@ -63,7 +63,7 @@ func (t *tenantEtcd) key(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: t.names.Namespace, Name: name}
 }
 
-// readSpec reads the Spec from its ConfigMap and reports whether it is current. Spec.Delete must match the tenant.
+// readSpec loads the desired state that the tenant's controller stores in a ConfigMap, and reports if it is up to date.
 func (t *tenantEtcd) readSpec(ctx context.Context, reader client.Reader) (current bool, err error) {
 	var stored corev1.ConfigMap
 	var namespace corev1.Namespace
@@ -79,13 +79,13 @@ func (t *tenantEtcd) readSpec(ctx context.Context, reader client.Reader) (curren
 	return current && namespace.DeletionTimestamp.IsZero() && t.Spec.Delete == t.Tenant.DedicatedEtcdStatus(resource).Removing, err
 }
 
-func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (failed error) {
+func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (errs error) {
 	read := func(name string, into client.Object) bool {
 		err := reader.Get(ctx, t.key(name), into)
 		if err == nil {
 			t.objects = append(t.objects, into)
 		}
-		failed = errors.Join(failed, client.IgnoreNotFound(err))
+		errs = errors.Join(errs, client.IgnoreNotFound(err))
 		return err == nil
 	}
 	if set := new(appsv1.StatefulSet); read(t.names.Name, set) {
@@ -110,10 +110,10 @@ func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (fai
 			t.Preflight = etcdset.ReadPreflight(pod)
 		}
 	}
-	return failed
+	return errs
 }
 
-// readClaims reads the claims. It adds the annotations against GitOps pruning that an older claim template lacks.
+// readClaims reads the members' PVCs, and patches in any missing annotations that protect them from GitOps pruning.
 func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 	var list corev1.PersistentVolumeClaimList
 	if err := r.Direct.List(ctx, &list, client.InNamespace(t.names.Namespace)); err != nil {

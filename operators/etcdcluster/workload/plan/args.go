@@ -7,15 +7,15 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// versionProblem compares the desired version with what all members have run, not with the previous spec, so that an
-// upgrade that did not complete can be reverted.
+// versionProblem rejects an unsupported version change. It compares with the version that all members have run, not
+// with the previous spec, so that an incomplete upgrade can be reverted.
 func versionProblem(o Observed) problem {
 	current := o.Cluster.Status.Version
 	if good := etcdset.ReadDeployed(o.StatefulSet).History.Good; good != nil && etcdflags.Minor(good.Annotations[tenantplan.VersionAnnotation]) >= etcdflags.Minor(current) {
 		current = good.Annotations[tenantplan.VersionAnnotation]
 	}
-	if wrong := etcdset.CheckVersionChange(current, o.Cluster.Spec.Managed.Version); wrong != "" {
-		return problem{Reason: UnsupportedVersionChangeReason, Message: "spec.managed.version: " + wrong}
+	if message := etcdset.CheckVersionChange(current, o.Cluster.Spec.Managed.Version); message != "" {
+		return problem{Reason: UnsupportedVersionChangeReason, Message: "spec.managed.version: " + message}
 	}
 	return problem{}
 }
@@ -26,8 +26,8 @@ func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 		Extra:   ec.Spec.Managed.ExtraArgs,
 		Without: etcdflags.Without{HashChecks: r < revisionIntegrity, Merging: r < revisionIdle, SlowProgress: r < revisionIdle},
 	}
-	if wrong := flags.Check(); wrong != "" {
-		return nil, problem{Reason: InvalidExtraArgsReason, Message: "spec.managed.extraArgs: " + wrong}
+	if message := flags.Check(); message != "" {
+		return nil, problem{Reason: InvalidExtraArgsReason, Message: "spec.managed.extraArgs: " + message}
 	}
 	return flags.Args(), problem{}
 }

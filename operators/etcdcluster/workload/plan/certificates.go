@@ -59,15 +59,15 @@ func missingCAs(o Observed) (all []Issue) {
 }
 
 // dueCertificates are those that are missing, invalid or in the last third of their validity. etcd reloads them without
-// a restart. Applications get theirs only once no member can start empty.
-func dueCertificates(o Observed, admitClients bool) (all []Issue) {
+// a restart. includeClient adds the applications' certificate; set it only once no member can start empty.
+func dueCertificates(o Observed, includeClient bool) (all []Issue) {
 	for _, leaf := range Leaves(o.Cluster) {
 		if ca, exists := o.Certificates[leaf.Signer]; !exists || ca.Invalid != "" {
 			continue
 		}
 		have, exists := o.Certificates[leaf.Secret]
 		expiring := have.NotAfter.Sub(o.Now) <= have.NotAfter.Sub(have.NotBefore)/3
-		if (!exists || have.Invalid != "" || expiring) && (admitClients || leaf.Secret != ClientSecret(o.Cluster)) {
+		if (!exists || have.Invalid != "" || expiring) && (includeClient || leaf.Secret != ClientSecret(o.Cluster)) {
 			all = append(all, leaf)
 		}
 	}

@@ -40,7 +40,7 @@ func Decide(o Observed, c Config) Plan {
 // runWorkload adds the result of etcdset.Decide to the plan. With an invalid spec, an existing StatefulSet keeps its
 // template but still follows status.replicas.
 func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
-	copies, noPullSecret := pullSecretCopies(o, c)
+	pullSecrets, noPullSecret := pullSecretCopies(o, c)
 	desired, invalid := podTemplate(o, c)
 	invalid = cmp.Or(invalid, noPullSecret)
 	w, noCA := workloadOf(o), caProblem(o)
@@ -48,18 +48,18 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	if invalid == (problem{}) && (o.StatefulSet != nil || noCA == problem{}) {
 		w.Spec.Template = &desired
 	}
-	steps := etcdset.Decide(w)
-	p.Remove, p.Restart, p.HistoryDigest = steps.Remove, steps.Restart, steps.HistoryDigest
-	if steps.StatefulSet != nil { // Without one, a user can still unset initialData or delete old data and start empty.
-		p.Bootstrapped = steps.Bootstrapped
-		etcdset.KeepScaledResources(steps.StatefulSet, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
+	setPlan := etcdset.Decide(w)
+	p.Remove, p.Restart, p.HistoryDigest = setPlan.Remove, setPlan.Restart, setPlan.HistoryDigest
+	if setPlan.StatefulSet != nil { // Without one, a user can still unset initialData or delete old data and start empty.
+		p.Bootstrapped = setPlan.Bootstrapped
+		etcdset.KeepScaledResources(setPlan.StatefulSet, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
 		clients := etcdset.Set{Meta: OwnedMeta(o.Cluster, ClientService(o.Cluster)), Selector: selector(o.Cluster)}
-		p.Apply = slices.Concat(copies, []metav1.Object{clients.Service(false, "client")}, steps.Apply)
+		p.Apply = slices.Concat(pullSecrets, []metav1.Object{clients.Service(false, "client")}, setPlan.Apply)
 	}
-	if steps.Preflight != nil {
-		p.Apply = append(p.Apply, steps.Preflight)
+	if setPlan.Preflight != nil {
+		p.Apply = append(p.Apply, setPlan.Preflight)
 	}
-	return cmp.Or(noCA, invalid, withRemedy(steps.Problem), clientSecretProblem(o))
+	return cmp.Or(noCA, invalid, withRemedy(setPlan.Problem), clientSecretProblem(o))
 }
 
 // withRemedy reports any refusal of a member's pod with the reason FailedCreate, and appends the remedy.
@@ -94,16 +94,16 @@ func dataEvidence(o Observed) string {
 
 // leftovers describes an object left by an earlier cluster, or returns "". CAs marked Uninitialized mean there is none.
 func leftovers(o Observed) string {
-	marked := false
+	hasUninitializedCA := false
 	for _, name := range CASecrets(o.Cluster) {
 		ca, exists := o.Certificates[name]
 		if exists && !ca.Uninitialized {
 			return "Secret " + name + " belongs to an initialized cluster"
 		}
-		marked = marked || exists
+		hasUninitializedCA = hasUninitializedCA || exists
 	}
 	switch {
-	case marked:
+	case hasUninitializedCA:
 		return ""
 	case len(o.Claims) > 0:
 		return "PersistentVolumeClaim " + Names(o.Cluster).ClaimName(o.Claims[0]) + " may hold data"
