@@ -22,7 +22,7 @@ type enableSnippet struct {
 
 // autoModeSnippet returns the YAML that sets a component's mode.down and mode.up to Auto, or nil if they already are.
 // mode.up is needed to roll back a scale-down. Modes on a component override every ScalingPolicy, for it alone.
-func enable(e *explain.Explanation, component string) *enableSnippet {
+func autoModeSnippet(e *explain.Explanation, component string) *enableSnippet {
 	if e.Mode(component) == (v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}) {
 		return nil
 	}

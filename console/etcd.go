@@ -48,7 +48,7 @@ func etcdCluster(r *request) (any, error) {
 		s.start()
 	}
 	for _, s := range r.region().etcdRelated {
-		if err := s.ready(); err != nil && problemOf(err).status == http.StatusServiceUnavailable {
+		if err := s.startAndCheckSynced(); err != nil && toAPIError(err).status == http.StatusServiceUnavailable {
 			return nil, err // It is still loading.
 		}
 	}
@@ -69,20 +69,20 @@ func etcdCluster(r *request) (any, error) {
 
 // related returns the matching objects of the request's namespace, newest first. If the viewer or the console may not
 // list them, it warns and returns nil. A kind whose CRD is not installed has no objects.
-func related[T conditioned](r *request, kind string, matches func(T) bool) []listed[T] {
+func related[T objectWithConditions](r *request, kind string, matches func(T) bool) []listed[T] {
 	s := r.region().etcdRelated[kind]
 	err := r.authorizeList(s)
 	if err == nil {
-		err = s.ready()
+		err = s.startAndCheckSynced()
 	}
-	if err != nil && problemOf(err).status != http.StatusNotFound {
+	if err != nil && toAPIError(err).status != http.StatusNotFound {
 		r.warn("%ss are not shown: %v", kind, err)
 		return nil
 	}
 	found := []listed[T]{}
 	for _, o := range lookup[T](s, toolscache.NamespaceIndex, r.key.Namespace) {
 		if matches(o) {
-			found = append(found, describe(r.region(), o))
+			found = append(found, withHeadline(r.region(), o))
 		}
 	}
 	slices.SortFunc(found, func(a, b listed[T]) int { return newestFirst(a.Object, b.Object) })

@@ -24,7 +24,7 @@ func TestHeadlineOfACachedEtcdClusterReportsAFailingBackup(t *testing.T) {
 			{Name: "Monitoring", State: "Disabled"}, {Name: "Backup", State: tc.backup, Message: "details"},
 		}
 		trim(cluster)
-		if got := describe(&region{}, cluster).Headline; got != tc.want {
+		if got := withHeadline(&region{}, cluster).Headline; got != tc.want {
 			t.Errorf("%s with a backup that is %s: got %+v, want %+v", tc.condition, tc.backup, got, tc.want)
 		}
 	}

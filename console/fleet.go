@@ -91,7 +91,7 @@ func fleet(r *request) (any, error) {
 
 // visibleTenants returns a predicate for the namespaces whose tenants the viewer may see. It fails until caches sync.
 func (r *request) visibleTenants(reg *region) (func(string) bool, error) {
-	if err := r.await(reg, reg.tenants, reg.scalers); err != nil {
+	if err := r.requireSynced(reg, reg.tenants, reg.scalers); err != nil {
 		return nil, err
 	}
 	downtimes := *reg.downtimes.Load()
@@ -121,7 +121,7 @@ func (r *request) rowFilter() (func(*row) bool, error) {
 	}
 	matches, namespace := r.matcher(), r.query.Get("namespace")
 	return func(row *row) bool {
-		return (namespace == "" || row.Namespace == namespace) && matches(row.text) && selector.Matches(labels.Set(row.Labels))
+		return (namespace == "" || row.Namespace == namespace) && matches(row.searchText) && selector.Matches(labels.Set(row.Labels))
 	}, nil
 }
 

@@ -19,12 +19,12 @@ type listed[T any] struct {
 	Headline headline `json:"headline"`
 }
 
-type conditioned interface {
+type objectWithConditions interface {
 	client.Object
 	GetConditions() []metav1.Condition
 }
 
-func describe[T conditioned](reg *region, object T) listed[T] {
+func withHeadline[T objectWithConditions](reg *region, object T) listed[T] {
 	h := conditionsHeadline(object.GetConditions())
 	if cluster, ok := any(object).(*v1alpha1.EtcdCluster); ok {
 		h = withFailingFeature(h, cluster)
@@ -57,12 +57,12 @@ func conditionsHeadline(conditions []metav1.Condition) headline {
 
 // list returns a page of the cached objects that the viewer may see and that match the search. The most urgent come
 // first, and order decides between equally urgent ones.
-func list[T conditioned](r *request, storeOf func(*region) *store, order func(a, b T) int) (page[listed[T]], error) {
+func list[T objectWithConditions](r *request, storeOf func(*region) *store, order func(a, b T) int) (page[listed[T]], error) {
 	var all []listed[T]
 	matches := r.matcher()
 	err := r.eachRegion(func(reg *region) error {
 		s := storeOf(reg)
-		if err := r.await(reg, s); err != nil {
+		if err := r.requireSynced(reg, s); err != nil {
 			return err
 		}
 		visible, err := r.visibleNamespaces(s)
@@ -71,7 +71,7 @@ func list[T conditioned](r *request, storeOf func(*region) *store, order func(a,
 		}
 		for o := range objects[T](s, visible) {
 			if matches(o.GetNamespace() + "/" + o.GetName()) {
-				all = append(all, describe(reg, o))
+				all = append(all, withHeadline(reg, o))
 			}
 		}
 		return nil
@@ -91,8 +91,8 @@ func newestFirst[T client.Object](a, b T) int {
 }
 
 // get reads the object that the path names, with the viewer's credentials.
-func get[T conditioned](r *request, into T) (listed[T], error) {
+func get[T objectWithConditions](r *request, into T) (listed[T], error) {
 	err := r.client().Get(r.ctx, r.key, into)
 	trimMetadata(into)
-	return describe(r.region(), into), err
+	return withHeadline(r.region(), into), err
 }

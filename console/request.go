@@ -39,37 +39,37 @@ type request struct {
 
 // response is the body of every API response.
 type response struct {
-	Data     any      `json:"data,omitempty"`
-	Warnings []string `json:"warnings,omitempty"`
-	Error    *problem `json:"error,omitempty"`
+	Data     any       `json:"data,omitempty"`
+	Warnings []string  `json:"warnings,omitempty"`
+	Error    *apiError `json:"error,omitempty"`
 }
 
 // apiError is an API error with an HTTP status and a reason, by which the UI chooses what to show.
-type problem struct {
+type apiError struct {
 	status  int
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
 }
 
-func (p *problem) Error() string { return p.Message }
+func (p *apiError) Error() string { return p.Message }
 
-func problemKind(status int, reason string) func(string, ...any) *problem {
-	return func(format string, args ...any) *problem {
-		return &problem{status, reason, fmt.Sprintf(format, args...)}
+func apiErrorConstructor(status int, reason string) func(string, ...any) *apiError {
+	return func(format string, args ...any) *apiError {
+		return &apiError{status, reason, fmt.Sprintf(format, args...)}
 	}
 }
 
 var (
-	badRequest   = problemKind(http.StatusBadRequest, "BadRequest")
-	unauthorized = problemKind(http.StatusUnauthorized, "Unauthorized")
-	forbidden    = problemKind(http.StatusForbidden, "Forbidden")
-	notFound     = problemKind(http.StatusNotFound, "NotFound")
-	loading      = problemKind(http.StatusServiceUnavailable, "Loading")
-	unavailable  = problemKind(http.StatusBadGateway, "Unavailable")
+	badRequest   = apiErrorConstructor(http.StatusBadRequest, "BadRequest")
+	unauthorized = apiErrorConstructor(http.StatusUnauthorized, "Unauthorized")
+	forbidden    = apiErrorConstructor(http.StatusForbidden, "Forbidden")
+	notFound     = apiErrorConstructor(http.StatusNotFound, "NotFound")
+	loading      = apiErrorConstructor(http.StatusServiceUnavailable, "Loading")
+	unavailable  = apiErrorConstructor(http.StatusBadGateway, "Unavailable")
 )
 
-func problemOf(err error) *problem {
-	if p, ok := errors.AsType[*problem](err); ok {
+func toAPIError(err error) *apiError {
+	if p, ok := errors.AsType[*apiError](err); ok {
 		return p
 	}
 	switch {
@@ -96,7 +96,7 @@ func (c *Console) api(handle func(*request) (any, error)) http.Handler {
 		w.Header().Set("Content-Type", "application/json")
 		body := response{Data: data, Warnings: r.warnings}
 		if err != nil {
-			body = response{Error: problemOf(err)}
+			body = response{Error: toAPIError(err)}
 			w.WriteHeader(body.Error.status)
 		}
 		_ = json.NewEncoder(w).Encode(body) // It fails only if the browser has gone.

@@ -22,17 +22,17 @@ const (
 
 // row is a tenant, or a ClusterScaler of plain workloads, in the fleet's list.
 type row struct {
-	Region    string               `json:"region"`
-	Namespace string               `json:"namespace"`
-	Name      string               `json:"name"`
-	Labels    map[string]string    `json:"labels,omitempty"`
-	Version   string               `json:"version,omitempty"`
-	Mode      v1alpha1.ScalingMode `json:"mode"`
-	Headline  headline             `json:"headline"`
-	Kills     int                  `json:"kills"`
-	CPU       int64                `json:"cpu"`    // Requested millicores, over all pods.
-	Memory    int64                `json:"memory"` // Requested bytes, over all pods.
-	text      string               // In lower case, for searches.
+	Region     string               `json:"region"`
+	Namespace  string               `json:"namespace"`
+	Name       string               `json:"name"`
+	Labels     map[string]string    `json:"labels,omitempty"`
+	Version    string               `json:"version,omitempty"`
+	Mode       v1alpha1.ScalingMode `json:"mode"`
+	Headline   headline             `json:"headline"`
+	Kills      int                  `json:"kills"`
+	CPU        int64                `json:"cpu"`    // Requested millicores, over all pods.
+	Memory     int64                `json:"memory"` // Requested bytes, over all pods.
+	searchText string               // In lower case, for searches.
 }
 
 type headline struct {
@@ -107,7 +107,7 @@ func (r *region) rowOf(key string, e *explain.Explanation) *row {
 		for i := range cs.Status.Components {
 			c := &cs.Status.Components[i]
 			row.addRequests(c.Size, c.Replicas)
-			row.countKills(c, e.Now)
+			row.addRecentOOMKills(c, e.Now)
 		}
 	}
 	if tc := e.Tenant; tc != nil {
@@ -121,7 +121,7 @@ func (r *region) rowOf(key string, e *explain.Explanation) *row {
 			row.CPU, row.Memory = 0, 0
 		}
 	}
-	row.text = strings.ToLower(strings.Join(
+	row.searchText = strings.ToLower(strings.Join(
 		[]string{key, row.Version, labels.Set(row.Labels).String(), row.Headline.Summary, row.Headline.Reason}, " "))
 	return row
 }
@@ -132,7 +132,7 @@ func (r *row) addRequests(size v1alpha1.Size, replicas int32) {
 	r.Memory += requests.Memory * int64(replicas)
 }
 
-func (r *row) countKills(c *v1alpha1.ScaledComponent, now time.Time) {
+func (r *row) addRecentOOMKills(c *v1alpha1.ScaledComponent, now time.Time) {
 	for _, kill := range c.Kills {
 		if kill.OOMKilled() && now.Sub(kill.Time.Time) <= killWindow {
 			r.Kills++

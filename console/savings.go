@@ -114,7 +114,7 @@ func savings(r *request) (any, error) {
 }
 
 func (r *request) report(reg *region, options report.Options, visit func(report.Item)) (*v1alpha1.FleetReportStatus, error) {
-	if err := r.await(reg, reg.records); err != nil {
+	if err := r.requireSynced(reg, reg.records); err != nil {
 		return nil, err
 	}
 	visible, err := r.visibleTenants(reg)
@@ -198,7 +198,7 @@ func (s *saving) view(now time.Time) savingView {
 	v.Record, v.Change = s.Status.LastRecord, strings.Join(explain.SizeChanges(s.Status.Size, s.Next.To), ", ")
 	// The ClusterScaler may have been deleted since the report was built.
 	if e := s.region.explanation(s.Namespace+"/"+s.Tenant, byScaler, now); e != nil && e.Scaler != nil && e.Scaler.Name == s.Scaler {
-		v.Evidence, v.Enable = componentOf(e, s.Status).Fields, enable(e, s.Component)
+		v.Evidence, v.Enable = componentOf(e, s.Status).Fields, autoModeSnippet(e, s.Component)
 	}
 	return v
 }

@@ -47,7 +47,7 @@ func newStore(ctx context.Context, c client.WithWatch, namespace, kind string, i
 			if apierrors.IsResourceExpired(err) {
 				err = errListExpired
 			}
-			s.observe(err)
+			s.setLastError(err)
 			if err != nil {
 				return nil, err
 			}
@@ -55,7 +55,7 @@ func newStore(ctx context.Context, c client.WithWatch, namespace, kind string, i
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 			w, err := c.Watch(ctx, newObject(kind+"List").(client.ObjectList), &client.ListOptions{Namespace: namespace, Raw: &o})
-			s.observe(err)
+			s.setLastError(err)
 			return w, err
 		},
 	}}
@@ -84,7 +84,7 @@ func newObject(kind string) runtime.Object {
 	return o
 }
 
-func (s *store) observe(err error) {
+func (s *store) setLastError(err error) {
 	if err == nil {
 		s.failure.Store(nil)
 		return
@@ -93,7 +93,7 @@ func (s *store) observe(err error) {
 }
 
 // startAndCheckSynced starts the store if necessary, and fails until it has listed all objects once.
-func (s *store) ready() error {
+func (s *store) startAndCheckSynced() error {
 	s.start()
 	failure := s.failure.Load()
 	switch {
@@ -110,12 +110,12 @@ func (s *store) ready() error {
 }
 
 // requireSynced starts the stores and returns an error until all have synced. It warns if one has lost its watch.
-func (r *request) await(reg *region, stores ...*store) error {
+func (r *request) requireSynced(reg *region, stores ...*store) error {
 	for _, s := range stores {
 		s.start()
 	}
 	for _, s := range stores {
-		if err := s.ready(); err != nil {
+		if err := s.startAndCheckSynced(); err != nil {
 			return err
 		}
 	}

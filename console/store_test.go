@@ -43,7 +43,7 @@ func TestStoreIsCompleteAfterAListExpires(t *testing.T) {
 	s := newStore(ctx, &expiringPages{}, "", "TenantCluster", toolscache.Indexers{})
 	s.start()
 	if !toolscache.WaitForCacheSync(ctx.Done(), s.informer.HasSynced) {
-		t.Fatal(s.ready())
+		t.Fatal(s.startAndCheckSynced())
 	}
 	got := slices.Sorted(slices.Values(s.informer.GetStore().ListKeys()))
 	if want := []string{"fleet/first", "fleet/second"}; !slices.Equal(got, want) {

@@ -65,7 +65,7 @@ func (r *request) explainTenant() (*explain.Explanation, error) {
 	if err := r.authorizeList(reg.tenants, reg.scalers, reg.records); err != nil {
 		return nil, err
 	}
-	if err := r.await(reg, reg.tenants, reg.scalers); err != nil {
+	if err := r.requireSynced(reg, reg.tenants, reg.scalers); err != nil {
 		return nil, err
 	}
 	e := reg.explanation(r.key.String(), byScaler, r.now)
@@ -81,7 +81,7 @@ func tenant(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.region().records.ready(); err != nil {
+	if err := r.region().records.startAndCheckSynced(); err != nil {
 		r.warn("Decisions are missing: %v", err)
 	}
 	view := tenantView{row: r.region().rowOf(r.key.String(), e)}

@@ -9,14 +9,14 @@ import (
 	estimate "github.com/metapilot/metapilot/internal/sizing/savings"
 )
 
-type unusedView struct {
+type missedSavingsView struct {
 	*v1alpha1.ReportUnusedSavings
 	Region string `json:"region"`
 }
 
 // unusedSavings serves, for each region, the savings that are missed because scale-down or node packing is off.
 func unusedSavings(r *request) (any, error) {
-	views := []unusedView{}
+	views := []missedSavingsView{}
 	err := r.eachRegion(func(reg *region) error {
 		visible, err := r.visibleTenants(reg)
 		if err != nil {
@@ -38,7 +38,7 @@ func unusedSavings(r *request) (any, error) {
 			fleet.AddNodes(nodes.Items)
 		}
 		if report := fleet.Report(); report != nil {
-			views = append(views, unusedView{report, reg.Name})
+			views = append(views, missedSavingsView{report, reg.Name})
 		}
 		return nil
 	})

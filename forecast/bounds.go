@@ -62,7 +62,7 @@ type boundSearch struct {
 }
 
 // boundKey identifies one bound, such as the maximum memory of etcd, across the tenants of a cell.
-type boundKey struct{ cell, component, which, resource string }
+type boundKey struct{ cell, component, minOrMax, resource string }
 
 func newBoundSearch(c *Config, revision *simulate.Revision, cells []gitops.Cell) *boundSearch {
 	s := &boundSearch{

@@ -41,7 +41,7 @@ func always(kind report.Kind, message string) rule {
 func harmless(message string) rule { return always(report.Changed, message) }
 func disrupts(message string) rule { return always(report.Disrupted, message) }
 
-func either(condition func(change) bool, then, otherwise rule) rule {
+func ifElse(condition func(change) bool, then, otherwise rule) rule {
 	return func(c change) outcome {
 		if condition(c) {
 			return then(c)
@@ -51,7 +51,7 @@ func either(condition func(change) bool, then, otherwise rule) rule {
 }
 
 // specEquals returns a condition that is true if the spec's field at path equals value.
-func specHas(value any, path ...string) func(change) bool {
+func specEquals(value any, path ...string) func(change) bool {
 	return func(c change) bool {
 		actual, _, _ := unstructured.NestedFieldNoCopy(c.spec, path...)
 		return actual == value
@@ -79,7 +79,7 @@ func addsItems(c change) bool {
 }
 
 // forFields assigns rule r to each of the space-separated spec fields, and merges in the rules of otherFields.
-func each(r rule, fields string, otherFields ...map[string]rule) map[string]rule {
+func forFields(r rule, fields string, otherFields ...map[string]rule) map[string]rule {
 	rules := map[string]rule{}
 	for field := range strings.FieldsSeq(fields) {
 		rules[field] = r
@@ -92,99 +92,99 @@ func each(r rule, fields string, otherFields ...map[string]rule) map[string]rule
 
 var (
 	// reportedByTenantPlan has no message, because addTenantUpdate lists the pods that are replaced, added or removed.
-	planned = always(report.Changed, "")
+	reportedByTenantPlan = always(report.Changed, "")
 	// reportedByReplay is for scaling settings, whose effects are found by simulating them on recorded usage.
-	replayed          = harmless("the cluster-scaler applies it over time")
+	reportedByReplay  = harmless("the cluster-scaler applies it over time")
 	immutable         = always(report.NotAssessed, "the field is not meant to change")
 	controllerWritten = harmless("Metapilot writes this kind; it does not belong in Git")
 
-	restore = either(specHas(true, "dryRun"), harmless("it only verifies its source"),
+	restoreRule = ifElse(specEquals(true, "dryRun"), harmless("it only verifies its source"),
 		disrupts("the etcd cluster stops, and its data is replaced"))
-	migration = either(specHas(true, "dryRun"), harmless("it only runs the preflight checks"),
+	migrationRule = ifElse(specEquals(true, "dryRun"), harmless("it only runs the preflight checks"),
 		disrupts("the data moves to another etcd cluster, and clients pause at the cutover"))
-	promotion = either(isPromoted, disrupts("the standby is promoted, which ends the mirror and cannot be undone"),
+	promotionRule = ifElse(isPromoted, disrupts("the standby is promoted, which ends the mirror and cannot be undone"),
 		harmless("the source is copied to the target"))
-	drain = either(specHas(true, "dryRun"), harmless("it only plans a drain"),
+	drainRule = ifElse(specEquals(true, "dryRun"), harmless("it only plans a drain"),
 		disrupts("nodes are drained, which moves the pods of tenants"))
-	templates = either(func(c change) bool { return c.next == "Latest" },
+	podTemplatesRule = ifElse(func(c change) bool { return c.next == "Latest" },
 		disrupts("pods whose template has changed with Metapilot are replaced"), harmless("pods keep their template"))
 	destroysOnDeletion = disrupts("a later deletion destroys the data, without a last snapshot")
 	keepsOnDeletion    = harmless("a later deletion keeps the data or a snapshot of it")
 	replacesNodes      = disrupts("nodes may be drained, which moves the pods of tenants")
-	addon              = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
+	addonRule          = ifElse(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
 )
 
 // effectsByKind declares what the forecast reports when a Git change touches one of Metapilot's kinds. Each entry is
 // {rule for creating the object, rule for deleting it, rules for changing the fields of its spec}.
 var effectsByKind = map[string]kindEffects{
-	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
+	"TenantCluster": {reportedByTenantPlan, reportedByTenantPlan, forFields(reportedByTenantPlan, `apiGateway apiServer audit authentication controllerManager hibernate
 		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler standbyControllers version
 		etcd.env etcd.extraArgs etcd.files etcd.image etcd.members etcd.probes etcd.version`, tenantFields)},
 	"EtcdCluster": {
 		harmless("it is created or imported"), deletesEtcd,
-		each(disrupts("its members restart one at a time"),
+		forFields(disrupts("its members restart one at a time"),
 			"managed.extraArgs managed.image managed.imagePullSecrets managed.placement managed.resources managed.version",
-			each(harmless("its members keep running"), "maintenance monitoring managed.initialData managed.storage imported"),
-			each(either(specHas("Delete", "managed", "deletionPolicy"), destroysOnDeletion, keepsOnDeletion), "managed.deletionPolicy"),
-			each(either(losesRedundancy, disrupts(noRedundancy), harmless("its members keep running")), "managed.members"),
-			each(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
-			each(harmless("the gateway's pods are replaced one at a time, and its clients reconnect"), "gateway.memoryLimit"),
-			each(disrupts("its clients, including a tenant's API servers, are restarted or must reconnect"), "gateway gateway.tlsSecretRef"),
-			each(immutable, "managed tenant")),
+			forFields(harmless("its members keep running"), "maintenance monitoring managed.initialData managed.storage imported"),
+			forFields(ifElse(specEquals("Delete", "managed", "deletionPolicy"), destroysOnDeletion, keepsOnDeletion), "managed.deletionPolicy"),
+			forFields(ifElse(losesRedundancy, disrupts(noRedundancy), harmless("its members keep running")), "managed.members"),
+			forFields(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
+			forFields(harmless("the gateway's pods are replaced one at a time, and its clients reconnect"), "gateway.memoryLimit"),
+			forFields(disrupts("its clients, including a tenant's API servers, are restarted or must reconnect"), "gateway gateway.tlsSecretRef"),
+			forFields(immutable, "managed tenant")),
 	},
 	"EtcdBackup": {
 		harmless("backups start"), disrupts("backups stop; those that are stored stay"),
-		each(harmless("backups continue"), "deltaInterval memoryLimit retention schedule scratch", map[string]rule{
-			"drillSchedule": either(isRemoved, harmless("backups continue, but no drill restores them"), harmless("drills follow the schedule")),
+		forFields(harmless("backups continue"), "deltaInterval memoryLimit retention schedule scratch", map[string]rule{
+			"drillSchedule": ifElse(isRemoved, harmless("backups continue, but no drill restores them"), harmless("drills follow the schedule")),
 			"clusterRef":    immutable,
 			"storage":       disrupts("backups go to another storage, which may lack the earlier ones"),
-			"suspend":       either(specHas(true, "suspend"), disrupts("backups stop"), harmless("backups resume")),
+			"suspend":       ifElse(specEquals(true, "suspend"), disrupts("backups stop"), harmless("backups resume")),
 		}),
 	},
-	"EtcdRestore": {restore, harmless("a finished restore is not undone"),
-		each(restore, "agent backup clusterRef dryRun empty minRevision replaceClusterID survivor", each(harmless("it applies to new pods"), "memoryLimit scratch"))},
-	"EtcdMigration": {migration, harmless("clients stay where they are, and a rollback is no longer possible"),
-		each(migration, "dryRun mode resource source target", each(harmless("it paces the migration"), "maxPause memoryLimit soak"), map[string]rule{
-			"rollback": either(specHas(true, "rollback"), disrupts("clients return to the source, with a second cutover"), migration),
+	"EtcdRestore": {restoreRule, harmless("a finished restore is not undone"),
+		forFields(restoreRule, "agent backup clusterRef dryRun empty minRevision replaceClusterID survivor", forFields(harmless("it applies to new pods"), "memoryLimit scratch"))},
+	"EtcdMigration": {migrationRule, harmless("clients stay where they are, and a rollback is no longer possible"),
+		forFields(migrationRule, "dryRun mode resource source target", forFields(harmless("it paces the migration"), "maxPause memoryLimit soak"), map[string]rule{
+			"rollback": ifElse(specEquals(true, "rollback"), disrupts("clients return to the source, with a second cutover"), migrationRule),
 		})},
-	"EtcdMirror": {promotion, either(isPromoted, harmless("it has been promoted"), disrupts("the standby is no longer updated")),
-		each(harmless("the mirror continues"), "consistencyCheck maxLag memoryLimit replicas workers",
-			each(immutable, "learner prefixes source target"), each(promotion, "promote"))},
+	"EtcdMirror": {promotionRule, ifElse(isPromoted, harmless("it has been promoted"), disrupts("the standby is no longer updated")),
+		forFields(harmless("the mirror continues"), "consistencyCheck maxLag memoryLimit replicas workers",
+			forFields(immutable, "learner prefixes source target"), forFields(promotionRule, "promote"))},
 	"EtcdInspection": {harmless("it only reads"), harmless("inspections stop"),
-		each(harmless("it only reads"), "checks clusterRef interval keyPrefix suspend thresholds")},
-	"NodeOperation": {drain, harmless("an unfinished drain is cancelled"),
-		each(drain, "deleteEmptyDirData dryRun evictUnmanagedPods mode nodes pods", each(harmless("it paces the drain"), "limits moveTimeout"), map[string]rule{
-			"cancel": either(specHas(true, "cancel"), harmless("the drain is cancelled"), drain),
-			"paused": either(specHas(true, "paused"), harmless("the drain is paused"), drain),
+		forFields(harmless("it only reads"), "checks clusterRef interval keyPrefix suspend thresholds")},
+	"NodeOperation": {drainRule, harmless("an unfinished drain is cancelled"),
+		forFields(drainRule, "deleteEmptyDirData dryRun evictUnmanagedPods mode nodes pods", forFields(harmless("it paces the drain"), "limits moveTimeout"), map[string]rule{
+			"cancel": ifElse(specEquals(true, "cancel"), harmless("the drain is cancelled"), drainRule),
+			"paused": ifElse(specEquals(true, "paused"), harmless("the drain is paused"), drainRule),
 		})},
 	"NodeGroup": {
-		either(drainsNodes, replacesNodes, harmless("it only reports the nodes that it needs or could free")),
-		either(specHas("Auto", "packing", "mode"), harmless("its nodes are no longer managed or packed, so CPU requests rise"),
+		ifElse(drainsNodes, replacesNodes, harmless("it only reports the nodes that it needs or could free")),
+		ifElse(specEquals("Auto", "packing", "mode"), harmless("its nodes are no longer managed or packed, so CPU requests rise"),
 			harmless("its nodes stay, and are no longer managed")),
-		each(either(drainsNodes, replacesNodes, harmless("no node is drained")), "catchAll paused provider repair scaleIn selector upgrade",
-			each(harmless("it changes how many nodes the group has, or how fast"), "headroom maxNodes minNodes rollout scaleOut"),
-			each(either(specHas("Auto", "packing", "mode"), disrupts("CPU requests fall toward the mean usage, and pods are moved off hot nodes"),
+		forFields(ifElse(drainsNodes, replacesNodes, harmless("no node is drained")), "catchAll paused provider repair scaleIn selector upgrade",
+			forFields(harmless("it changes how many nodes the group has, or how fast"), "headroom maxNodes minNodes rollout scaleOut"),
+			forFields(ifElse(specEquals("Auto", "packing", "mode"), disrupts("CPU requests fall toward the mean usage, and pods are moved off hot nodes"),
 				harmless("pods have their usual CPU requests, which may take more nodes")), "packing"),
-			each(harmless("it describes or labels the nodes"), "monthlyNodePrice template.architecture template.cpu template.gpu template.labels template.memory"),
-			each(either(addsItems, disrupts("a new taint may keep the new pods of tenants off these nodes"), harmless("taints are removed")), "template.taints")),
+			forFields(harmless("it describes or labels the nodes"), "monthlyNodePrice template.architecture template.cpu template.gpu template.labels template.memory"),
+			forFields(ifElse(addsItems, disrupts("a new taint may keep the new pods of tenants off these nodes"), harmless("taints are removed")), "template.taints")),
 	},
 	"TenantClusterTemplate": {
 		harmless("a ClusterClass can use it"), harmless("its tenants stay"),
-		each(always(report.NotAssessed, "Cluster API applies it to all tenants of its ClusterClass"), "template"),
+		forFields(always(report.NotAssessed, "Cluster API applies it to all tenants of its ClusterClass"), "template"),
 	},
 	"UpgradePolicy": {
-		either(specHas("Latest", "podTemplates"), disrupts("pods whose template has changed with Metapilot are replaced"), harmless("it paces upgrades")),
+		ifElse(specEquals("Latest", "podTemplates"), disrupts("pods whose template has changed with Metapilot are replaced"), harmless("it paces upgrades")),
 		harmless("upgrades are no longer paced"),
-		each(harmless("it paces upgrades"), "canaries maxConcurrent maxFailures paused selector timeout", each(templates, "podTemplates")),
+		forFields(harmless("it paces upgrades"), "canaries maxConcurrent maxFailures paused selector timeout", forFields(podTemplatesRule, "podTemplates")),
 	},
-	"ClusterScaler": {replayed, always(report.Abandoned, "sizes stay as they are"),
-		each(replayed, "components defaults maintenance mode overrides pause records tenantCluster workloads")},
-	"ScalingPolicy": {replayed, replayed, each(replayed, "components defaults discovery fleet freezes maintenance mode pause priority selector")},
+	"ClusterScaler": {reportedByReplay, always(report.Abandoned, "sizes stay as they are"),
+		forFields(reportedByReplay, "components defaults maintenance mode overrides pause records tenantCluster workloads")},
+	"ScalingPolicy": {reportedByReplay, reportedByReplay, forFields(reportedByReplay, "components defaults discovery fleet freezes maintenance mode pause priority selector")},
 	"WorkloadProfile": {harmless("it only recommends"), harmless("its usage history is lost"),
-		each(harmless("recommendations follow it over time"), "algorithm containers policyTargetExceedance targetExceedance targetRef")},
-	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), each(harmless("it only reports"), "by from namespace to top")},
-	"WorkloadProfileCheckpoint": {controllerWritten, controllerWritten, each(controllerWritten, "containers samples saved")},
-	"ScalingRecord": {controllerWritten, controllerWritten, each(controllerWritten, `boostedFrom causes component decidedAt decision disruptive dryRun evidence from guards kills
+		forFields(harmless("recommendations follow it over time"), "algorithm containers policyTargetExceedance targetExceedance targetRef")},
+	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), forFields(harmless("it only reports"), "by from namespace to top")},
+	"WorkloadProfileCheckpoint": {controllerWritten, controllerWritten, forFields(controllerWritten, "containers samples saved")},
+	"ScalingRecord": {controllerWritten, controllerWritten, forFields(controllerWritten, `boostedFrom causes component decidedAt decision disruptive dryRun evidence from guards kills
 		pods proposals reason rule saving scaler seenAt signalAt source targetUID to unserved`)},
 }
 
@@ -194,36 +194,36 @@ var tenantFields = map[string]rule{
 	"certificates":            harmless("it applies to certificates at their renewal"),
 	"controlPlaneEndpoint":    immutable,
 	"deletionPolicy":          tenantDeletionPolicy,
-	"encryption": either(isRemoved, disrupts("the API servers are replaced, and Secrets are stored unencrypted"),
+	"encryption": ifElse(isRemoved, disrupts("the API servers are replaced, and Secrets are stored unencrypted"),
 		disrupts("the API servers are replaced, and stored objects are rewritten")),
 	"etcd.dedicated": disrupts("resources move between etcd clusters, and the API servers are replaced"),
 	"etcd.splitSoak": harmless("it applies to later splits"),
 	"etcd.storage":   harmless("volumes are expanded"),
 	"expose":         harmless("its Services, routes and certificates are updated"),
-	"extraComponents": either(losesItems, disrupts("an extra component is replaced or removed, and a sidecar with its API servers"),
+	"extraComponents": ifElse(losesItems, disrupts("an extra component is replaced or removed, and a sidecar with its API servers"),
 		harmless("an extra component starts")),
-	"hibernationSchedule": either(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
+	"hibernationSchedule": ifElse(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
 		disrupts("the tenant's API is unavailable while it hibernates")),
 	"identity":          always(report.NotAssessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
 	"initialData":       harmless("it has no effect on an initialized tenant"),
 	"namespaceMetadata": harmless("the namespace's labels and annotations are updated"),
 	"network":           immutable,
-	"networkPolicy": either(isRemoved, harmless("traffic is no longer denied"),
+	"networkPolicy": ifElse(isRemoved, harmless("traffic is no longer denied"),
 		disrupts("clients and webhooks that it does not list lose their connection")),
-	"rotation.requests": either(addsItems, disrupts("a rotation replaces pods and cannot be aborted; "+
+	"rotation.requests": ifElse(addsItems, disrupts("a rotation replaces pods and cannot be aborted; "+
 		"that of the cluster CA also needs a script on every node"), harmless("no rotation starts")),
 	"rotation.serviceAccountKeyOverlap": harmless("it applies to later rotations"),
 	"sizing":                            disrupts("pods are resized or replaced, and a component that is sized in Git is not autoscaled"),
 	"upgrade.paused":                    harmless("it holds or continues an upgrade"),
-	"upgrade.podTemplates":              templates,
-	"upgrade.requireBackup": either(func(c change) bool { return c.old == true }, disrupts("upgrades no longer need a backup"),
+	"upgrade.podTemplates":              podTemplatesRule,
+	"upgrade.requireBackup": ifElse(func(c change) bool { return c.old == true }, disrupts("upgrades no longer need a backup"),
 		harmless("it applies to the checks before an upgrade")),
 	"upgrade.skipChecks":           harmless("it applies to the checks before an upgrade"),
-	"workers":                      either(isRemoved, disrupts("the tunnel to the workers and the add-ons are no longer run"), harmless("add-ons are installed")),
-	"workers.addons":               either(losesItems, disrupts("an add-on is removed from the tenant"), harmless("an add-on is applied in the tenant")),
-	"workers.coreDNS":              addon,
-	"workers.konnectivity":         addon,
-	"workers.kubeProxy":            addon,
+	"workers":                      ifElse(isRemoved, disrupts("the tunnel to the workers and the add-ons are no longer run"), harmless("add-ons are installed")),
+	"workers.addons":               ifElse(losesItems, disrupts("an add-on is removed from the tenant"), harmless("an add-on is applied in the tenant")),
+	"workers.coreDNS":              addonRule,
+	"workers.konnectivity":         addonRule,
+	"workers.kubeProxy":            addonRule,
 	"workers.kubeletConfiguration": harmless("it applies to nodes that join later"),
 	"workers.takeOverJoinConfig":   harmless("it applies to nodes that join later"),
 }
@@ -241,8 +241,8 @@ func losesRedundancy(c change) bool {
 
 // drainsNodes is true if a NodeGroup may remove or replace nodes by itself.
 func drainsNodes(c change) bool {
-	return c.spec["paused"] != true && (c.spec["provider"] != nil || specHas("Auto", "scaleIn", "mode")(c) ||
-		specHas("Auto", "packing", "mode")(c))
+	return c.spec["paused"] != true && (c.spec["provider"] != nil || specEquals("Auto", "scaleIn", "mode")(c) ||
+		specEquals("Auto", "packing", "mode")(c))
 }
 
 func tenantDeletionPolicy(c change) outcome {
@@ -258,7 +258,7 @@ func tenantDeletionPolicy(c change) outcome {
 
 func deletesEtcd(c change) outcome {
 	switch {
-	case specHas("Delete", "managed", "deletionPolicy")(c):
+	case specEquals("Delete", "managed", "deletionPolicy")(c):
 		return outcome{report.Disrupted, "its members stop, and its data is deleted"}
 	case c.spec["managed"] != nil:
 		return outcome{report.Disrupted, "its members stop; its volumes are retained"}

@@ -63,7 +63,7 @@ func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 			t.deletion = cmp.Or(t.deletion, f.owners.DeletionReason(o))
 			t.relocatedBy = cmp.Or(t.relocatedBy, f.owners.Relocation(o))
 		}
-		before, after := f.resolve(t, first(oldObjects[key]), first(newObjects[key]))
+		before, after := f.resolveTransition(t, first(oldObjects[key]), first(newObjects[key]))
 		if before != nil && after != nil && before != after && t.deletion == "" && manifest.Change(before, after) != nil {
 			t.deletion = forcedRecreation(oldObjects[key], newObjects[key])
 			if t.deletion == "" {
@@ -96,7 +96,7 @@ func forcedRecreation(old, next []*rendered.Object) string {
 
 // resolveTransition returns the object as the cluster holds it before and after the change, and updates t to match. If
 // the new revision lacks the object or has an invalid one, it stays as it was, unless it is deleted.
-func (f *comparison) resolve(t *transition, old, next *rendered.Object) (before, after *unstructured.Unstructured) {
+func (f *comparison) resolveTransition(t *transition, old, next *rendered.Object) (before, after *unstructured.Unstructured) {
 	if next != nil && next.Invalid {
 		t.next = nil
 	}

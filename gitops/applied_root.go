@@ -38,7 +38,7 @@ func (r *renderer) newAppliedRoot(folder string) *appliedRoot {
 	return &appliedRoot{repo: r, folder: folder, clusters: map[string]*build.Cluster{}, seen: map[string]bool{}}
 }
 
-func (r *renderer) deployRoot(k root) *appliedRoot {
+func (r *renderer) renderRoot(k root) *appliedRoot {
 	d := r.newAppliedRoot(k.name())
 	if k.values == "" {
 		d.entries = k.entries()
@@ -49,7 +49,7 @@ func (r *renderer) deployRoot(k root) *appliedRoot {
 }
 
 // renderFluxCluster renders a folder that Flux is bootstrapped with, and everything that the folder applies.
-func (r *renderer) deployCluster(folder string) *appliedRoot {
+func (r *renderer) renderFluxCluster(folder string) *appliedRoot {
 	d := r.newAppliedRoot(folder)
 	d.cluster(regionName(folder)).Bootstrapped = true
 	return d.applyRecursively(flux.BuildFolder(r.Repository, r.WithSourceIgnore(""), folder, nil))

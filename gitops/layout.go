@@ -61,12 +61,12 @@ func layoutPathOf(o *build.Object) (folder, subfolder string) {
 }
 
 // renderFleetLayout renders each folder in clusters/. If none applies other files, it also builds base and regions.
-func (r *renderer) deployFleet() (appliedRoots []*appliedRoot) {
+func (r *renderer) renderFleetLayout() (appliedRoots []*appliedRoot) {
 	s := r.WithSourceIgnore("")
 	folders, _ := r.List(clusterFolder) // The folder is optional.
 	for _, folder := range folders {
 		if r.IsDir(folder) && !source.IsHidden(folder) && !r.IsReferenced(folder) {
-			appliedRoots = append(appliedRoots, r.deployCluster(folder))
+			appliedRoots = append(appliedRoots, r.renderFluxCluster(folder))
 		}
 	}
 	if slices.ContainsFunc(appliedRoots, func(d *appliedRoot) bool { return len(d.seen) > 0 }) {

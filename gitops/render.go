@@ -75,14 +75,14 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 	var appliedRoots []*appliedRoot
 	r.FleetLayout = r.hasFleetLayout()
 	if r.FleetLayout {
-		appliedRoots = r.deployFleet()
+		appliedRoots = r.renderFleetLayout()
 	} else {
-		appliedRoots = r.deployAll(roots)
+		appliedRoots = r.renderAllRoots(roots)
 	}
 	for _, d := range appliedRoots {
 		r.roots[d.folder] = d.entries
 	}
-	f := r.finish(r.clustersOf(appliedRoots))
+	f := r.buildFleet(r.clustersOf(appliedRoots))
 	if r.kubeconfigNameClash && !assumed.qualifyClusterNames {
 		assumed.qualifyClusterNames = true
 		return renderSource(s, builds, assumed)
@@ -95,7 +95,7 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 }
 
 // buildFleet groups the clusters' objects into cells, renders their HelmReleases and validates the result.
-func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
+func (r *renderer) buildFleet(clusters []*build.Cluster) *Fleet {
 	var builders [][]*cellBuilder
 	clusters = r.withReleaseTargets(clusters)
 	for _, c := range clusters {

@@ -25,7 +25,7 @@ type ReviewedChange struct {
 func (c *Comparison) Review(ctx context.Context) (*ReviewedChange, error) {
 	before, after := c.Before, c.After
 	if before.repo == nil { // There is no earlier revision, so compare with an empty repository.
-		before = newRenderer(build.NewRepository(source.New(vfs.NewIndex()), after.repo.BuildCache), assumptions{}).finish(nil)
+		before = newRenderer(build.NewRepository(source.New(vfs.NewIndex()), after.repo.BuildCache), assumptions{}).buildFleet(nil)
 	}
 	changed, err := after.repo.ChangedFrom(ctx, &before.repo.Files)
 	if err = cmp.Or(c.err, err); err != nil {

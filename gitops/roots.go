@@ -135,7 +135,7 @@ func (r *renderer) bootstrapFolder(k root) string {
 }
 
 // renderDeployerRoots renders the roots that contain deployers, and drops those that another root applies.
-func (r *renderer) deployRoots(roots []root) (appliedRoots []*appliedRoot) {
+func (r *renderer) renderDeployerRoots(roots []root) (appliedRoots []*appliedRoot) {
 	// r.Referenced is swapped while each root renders, to learn which files that root alone refers to.
 	all, referencedBy := r.Referenced, map[*appliedRoot]*sync.Map{}
 	for _, k := range roots {
@@ -146,10 +146,10 @@ func (r *renderer) deployRoots(roots []root) (appliedRoots []*appliedRoot) {
 		r.Referenced = &sync.Map{}
 		var d *appliedRoot
 		if bootstrap != "" {
-			d = r.deployCluster(bootstrap)
+			d = r.renderFluxCluster(bootstrap)
 			d.entries = k.entries()
 		} else {
-			d = r.deployRoot(k)
+			d = r.renderRoot(k)
 		}
 		d.files = r.entryFiles(k)
 		referencedBy[d] = r.Referenced
@@ -191,7 +191,7 @@ func outermost(appliedRoots []*appliedRoot, referencedBy map[*appliedRoot]*sync.
 
 // renderAllRoots renders a repository without the fleet layout (layout.go). If Flux or Argo CD apply any of its folders,
 // only what they apply is rendered. Otherwise every root is rendered.
-func (r *renderer) deployAll(roots []root) []*appliedRoot {
+func (r *renderer) renderAllRoots(roots []root) []*appliedRoot {
 	var deployers, others []root
 	for _, k := range roots {
 		if r.AnyObject(k.files, build.IsDeployer) {
@@ -200,29 +200,29 @@ func (r *renderer) deployAll(roots []root) []*appliedRoot {
 			others = append(others, k)
 		}
 	}
-	appliedRoots := r.deployRoots(deployers)
+	appliedRoots := r.renderDeployerRoots(deployers)
 	isLocal := func(d *appliedRoot) bool { return d.local } // Flux or Argo CD apply files of this repository.
 	if !slices.ContainsFunc(appliedRoots, isLocal) {
-		appliedRoots = append(appliedRoots, r.deployEach(r.withoutOmitted(r.chartRoots(r.makesApplications)))...)
+		appliedRoots = append(appliedRoots, r.renderStandaloneRoots(r.withoutOmitted(r.chartRoots(r.makesApplications)))...)
 	}
 	if slices.ContainsFunc(appliedRoots, isLocal) {
 		return appliedRoots
 	}
-	appliedRoots = append(appliedRoots, r.deployEach(others)...)
+	appliedRoots = append(appliedRoots, r.renderStandaloneRoots(others)...)
 	if len(appliedRoots) > 0 {
 		return appliedRoots
 	}
-	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true }))) // Only charts are left.
+	return r.renderStandaloneRoots(r.withoutOmitted(r.chartRoots(func(string) bool { return true }))) // Only charts are left.
 }
 
 // renderStandaloneRoots renders roots that no Flux or Argo CD object is known to apply.
-func (r *renderer) deployEach(roots []root) (appliedRoots []*appliedRoot) {
+func (r *renderer) renderStandaloneRoots(roots []root) (appliedRoots []*appliedRoot) {
 	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {
 		if r.IsReferenced(k.folder) && !k.chart {
 			continue
 		}
-		d := r.deployRoot(k)
+		d := r.renderRoot(k)
 		for _, c := range d.clusters {
 			shared.Index(c.Objects)
 			c.Fallback = shared

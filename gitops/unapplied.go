@@ -93,7 +93,7 @@ func renderUnappliedWith(applied [2]*Fleet, selects func(f *Fleet, file string) 
 	}
 	for i, f := range applied {
 		r := newRenderer(f.repo.Fork(), assumptions{})
-		unapplied[i] = r.finish(r.clustersOf(r.deployEach(slices.DeleteFunc(roots[i], func(k root) bool { return !selected[k.folder] }))))
+		unapplied[i] = r.buildFleet(r.clustersOf(r.renderStandaloneRoots(slices.DeleteFunc(roots[i], func(k root) bool { return !selected[k.folder] }))))
 	}
 	return unapplied
 }

@@ -55,7 +55,7 @@ type Reconciler struct {
 	targets  *target.Resolver
 	writes   *target.Writes
 	observer *observe.Observer
-	booster  *observe.Lender
+	booster  *observe.BoostAllocator
 	budgets  *budget.Tracker
 	ledger   *budget.Ledger
 	history  *history.Store
@@ -171,7 +171,7 @@ func (r *Reconciler) updateRecords(
 	var errs []error
 	for i := range e.decisions {
 		d := &e.decisions[i]
-		recheck, err := r.history.Follow(ctx, d.observation.Records, &results[i].state, &d.policy, onChange)
+		recheck, err := r.history.SyncStatuses(ctx, d.observation.Records, &results[i].state, &d.policy, onChange)
 		requeue.Within(recheck)
 		errs = append(errs, err)
 	}

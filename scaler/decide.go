@@ -103,7 +103,7 @@ func (r *Reconciler) decideBoosts(
 	if err != nil {
 		return err
 	}
-	d.boosts, err = r.booster.Lend(ctx, &o, d.observation.Component.Container, func() []model.Boost {
+	d.boosts, err = r.booster.Allocate(ctx, &o, d.observation.Component.Container, func() []model.Boost {
 		return plan.Boosts(&o, &d.policy, d.plan.Causes)
 	})
 	for _, b := range d.boosts {

@@ -78,7 +78,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.history = history.NewStore(r.Client, r.Clock, r.Records, alarms.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)
 	r.reporter = telemetry.NewReporter(r.Recorder)
-	r.booster, err = observe.NewLender(ctx, m.GetCache())
+	r.booster, err = observe.NewBoostAllocator(ctx, m.GetCache())
 	if err != nil {
 		return err
 	}

@@ -24,15 +24,15 @@ import (
 
 type options struct {
 	program.Options
-	period   time.Duration // polling interval of the metrics API
-	budget   scaler.Budget
-	sizes    string // file of a size table; empty for the default
-	records  int
-	inPlace  bool // --sizing-policy: pods can be resized without a restart
-	scraping scrapeFlags
-	probes   probes.Config
-	events   notify.Options
-	report   fleetreport.ScheduleOptions
+	period        time.Duration // polling interval of the metrics API
+	budget        scaler.Budget
+	sizeTableFile string // file of a size table; empty for the default
+	maxRecords    int
+	inPlace       bool // --sizing-policy: pods can be resized without a restart
+	scraping      scrapeFlags
+	probes        probes.Config
+	events        notify.Options
+	report        fleetreport.ScheduleOptions
 }
 
 func (o *options) flagSet() *pflag.FlagSet {
@@ -42,9 +42,9 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.IntVar(&o.budget.Moves, "disruption-budget", defaults.FleetMoves,
 		"Maximum number of voluntary pod restarts across the fleet per --disruption-budget-window.")
 	f.DurationVar(&o.budget.Within, "disruption-budget-window", defaults.FleetWithin, "Time window of --disruption-budget.")
-	f.StringVar(&o.sizes, "size-table", "",
+	f.StringVar(&o.sizeTableFile, "size-table", "",
 		"File with minimum component sizes by cluster scale, in place of the built-in table (docs/reference/size-table.md).")
-	f.IntVar(&o.records, "max-scaling-records", 100_000,
+	f.IntVar(&o.maxRecords, "max-scaling-records", 100_000,
 		"Approximate limit on ScalingRecords across the fleet, all of which are cached in memory. "+
 			"To stay within it, components keep fewer records than their ClusterScaler specifies.")
 	f.BoolVar(&o.inPlace, "sizing-policy", true,
@@ -75,8 +75,8 @@ func parse(args []string) (options, error) {
 		return o, fmt.Errorf("invalid --metrics-period %s: must be at least 1s", o.period)
 	case o.budget.Moves < 0:
 		return o, fmt.Errorf("invalid --disruption-budget %d: must not be negative", o.budget.Moves)
-	case o.records < 1:
-		return o, fmt.Errorf("invalid --max-scaling-records %d: must be at least 1", o.records)
+	case o.maxRecords < 1:
+		return o, fmt.Errorf("invalid --max-scaling-records %d: must be at least 1", o.maxRecords)
 	case o.budget.Within < time.Second:
 		return o, fmt.Errorf("invalid --disruption-budget-window %s: must be at least 1s", o.budget.Within)
 	}
@@ -88,7 +88,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	sizes, err := sizeTable(o.sizes)
+	sizes, err := sizeTable(o.sizeTableFile)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func run(ctx context.Context, o options) error {
 	}
 	r := &scaler.Reconciler{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Recorder: recorder, Clock: clock.RealClock{},
-		Sources: sources, Budget: o.budget, Workers: o.Workers, Sizes: sizes, Records: o.records,
+		Sources: sources, Budget: o.budget, Workers: o.Workers, Sizes: sizes, Records: o.maxRecords,
 		SizeInTemplate: !o.inPlace, LeaseNamespace: o.Lease(actuator.Owner).Namespace,
 	}
 	if err := r.SetupWithManager(m); err != nil {

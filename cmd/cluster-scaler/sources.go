@@ -20,15 +20,15 @@ import (
 
 // scrapeFlags configure the sources that scrape tenant components and kubelets.
 type scrapeFlags struct {
-	bytes   int64  // 0 disables scraping
-	account string // ServiceAccount for kubelets; empty disables kubelet scraping
-	caFile  string // verifies the kubelets' serving certificates
+	bytesPerSecond int64  // 0 disables scraping
+	account        string // ServiceAccount for kubelets; empty disables kubelet scraping
+	caFile         string // verifies the kubelets' serving certificates
 
 	prometheus prometheusFlags
 }
 
 func (s *scrapeFlags) register(f *pflag.FlagSet) {
-	f.Int64Var(&s.bytes, "metrics-bytes-per-second", 8<<20,
+	f.Int64Var(&s.bytesPerSecond, "metrics-bytes-per-second", 8<<20,
 		"Bandwidth limit for scraping tenant components and kubelets, in total. Set to 0 to disable scraping.")
 	f.StringVar(&s.account, "kubelet-metrics-account", "metapilot-system/cluster-scaler-kubelets",
 		"ServiceAccount for scraping kubelets, as <namespace>/<name>. It needs access to nodes/metrics only. "+
@@ -43,9 +43,9 @@ func (s *scrapeFlags) register(f *pflag.FlagSet) {
 const minBytesPerSecond = 64 << 10
 
 func (s *scrapeFlags) check() error {
-	if s.bytes < 0 || s.bytes > 0 && s.bytes < minBytesPerSecond {
+	if s.bytesPerSecond < 0 || s.bytesPerSecond > 0 && s.bytesPerSecond < minBytesPerSecond {
 		return fmt.Errorf("invalid --metrics-bytes-per-second %d: must be at least %d, or 0 to disable scraping",
-			s.bytes, minBytesPerSecond)
+			s.bytesPerSecond, minBytesPerSecond)
 	}
 	if err := s.prometheus.check(); err != nil {
 		return err
@@ -67,7 +67,7 @@ var sourceConstructors = []func(*sourceBuilder) (source.Source, error){
 	(*sourceBuilder).pressure,
 	(*sourceBuilder).prober,
 	(*sourceBuilder).kubelets,
-	(*sourceBuilder).programs,
+	(*sourceBuilder).componentScraper,
 }
 
 // sourceBuilder holds the dependencies of the sources.
@@ -80,7 +80,7 @@ type sourceBuilder struct {
 
 // sources returns the enabled sources, in order.
 func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all []source.Source, _ error) {
-	b := &sourceBuilder{o, c, recorder, exposition.NewBudget(o.scraping.bytes)}
+	b := &sourceBuilder{o, c, recorder, exposition.NewBudget(o.scraping.bytesPerSecond)}
 	for _, build := range sourceConstructors {
 		s, err := build(b)
 		if err != nil {
@@ -113,7 +113,7 @@ func (b *sourceBuilder) pressure() (source.Source, error) {
 
 // kubelets returns the source that scrapes CPU throttling and memory reclaim from kubelets, or nil if it is disabled.
 func (b *sourceBuilder) kubelets() (source.Source, error) {
-	if b.scraping.bytes == 0 || b.scraping.account == "" {
+	if b.scraping.bytesPerSecond == 0 || b.scraping.account == "" {
 		return nil, nil
 	}
 	account, err := kubelets.Account(b.scraping.account)
@@ -129,8 +129,8 @@ func (b *sourceBuilder) kubelets() (source.Source, error) {
 }
 
 // componentScraper returns the source that scrapes API servers and etcd members, or nil if scraping is disabled.
-func (b *sourceBuilder) programs() (source.Source, error) {
-	if b.scraping.bytes == 0 {
+func (b *sourceBuilder) componentScraper() (source.Source, error) {
+	if b.scraping.bytesPerSecond == 0 {
 		return nil, nil
 	}
 	return b.scraping.prometheus.apply(programs.New(b.cluster.GetAPIReader(), clock.RealClock{}, b.bandwidth))

@@ -35,7 +35,7 @@ func coordinatorCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "coordinator", Short: "Discover targets and assign them to shards", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := errors.Join(o.check(), o.checkLastGood()); err != nil {
+			if err := errors.Join(o.validateAndComplete(), o.checkLastGood()); err != nil {
 				return err
 			}
 			return run(c.Context(), o)
@@ -133,7 +133,7 @@ func (o *options) lastGoodStore(client kubernetes.Interface) coordinator.Store {
 
 // providerAndCandidate returns the shard provider and the leader election that the flags select.
 func (o *options) providerAndCandidate(client kubernetes.Interface, log *slog.Logger) (shards.Provider, lead.Candidate, error) {
-	candidate, err := o.candidate(client)
+	candidate, err := o.setUpLeaderElection(client)
 	if o.shardsFile != "" {
 		return shards.Static{Path: o.shardsFile}, candidate, err
 	}
@@ -147,7 +147,7 @@ func (o *options) providerAndCandidate(client kubernetes.Interface, log *slog.Lo
 	}, candidate, err
 }
 
-func (o *options) candidate(client kubernetes.Interface) (lead.Candidate, error) {
+func (o *options) setUpLeaderElection(client kubernetes.Interface) (lead.Candidate, error) {
 	if o.leaderLease == "" {
 		o.leaderFile = cmp.Or(o.leaderFile, o.config+".leader")
 		o.Kept = cmp.Or(o.Kept, o.leaderFile+".config") // The default of --config.last-good-file.

@@ -38,7 +38,7 @@ type options struct {
 }
 
 // validateAndComplete validates the flags, and fills in the coordinator options that are derived from them.
-func (o *options) check() error {
+func (o *options) validateAndComplete() error {
 	switch {
 	case o.storageMode != string(assign.Dedup) && o.storageMode != string(assign.Single):
 		return fmt.Errorf("invalid --storage.mode %q: expected dedup or single", o.storageMode)

@@ -17,11 +17,11 @@ const futureRevision = 1 << 50
 
 // FloodCounts counts the responses to Flood's requests. TimedOut is the expected 504 of a request that was admitted,
 // Rejected is a 429 from API Priority and Fairness, and Failed is any other status or a connection error.
-type Turned struct{ Waited, Away, Failed atomic.Int64 }
+type FloodCounts struct{ TimedOut, Rejected, Failed atomic.Int64 }
 
 // Flood saturates the API server's concurrency limit at almost no CPU cost. It starts clients that, until ctx ends, list
 // at a future resourceVersion. The server waits 3 seconds for that version, and then responds with 504.
-func Flood(ctx context.Context, config *rest.Config, clients int) (*Turned, error) {
+func Flood(ctx context.Context, config *rest.Config, clients int) (*FloodCounts, error) {
 	config = rest.CopyConfig(config)
 	config.QPS, config.Timeout = -1, 0 // no client-side rate limit or timeout
 	client, err := rest.HTTPClientFor(config)
@@ -29,15 +29,15 @@ func Flood(ctx context.Context, config *rest.Config, clients int) (*Turned, erro
 		return nil, err
 	}
 	url := fmt.Sprintf("%s/api/v1/namespaces/%s/configmaps?resourceVersionMatch=NotOlderThan&resourceVersion=%d", config.Host, namespace, futureRevision)
-	counts := &Turned{}
+	counts := &FloodCounts{}
 	for range clients {
 		go func() {
 			for ctx.Err() == nil {
-				switch code := status(ctx, client, url); code {
+				switch code := getStatusCode(ctx, client, url); code {
 				case http.StatusGatewayTimeout:
-					counts.Waited.Add(1)
+					counts.TimedOut.Add(1)
 				case http.StatusTooManyRequests:
-					counts.Away.Add(1)
+					counts.Rejected.Add(1)
 					liststorm.Backoff(ctx)
 				default:
 					counts.Failed.Add(1)
@@ -50,7 +50,7 @@ func Flood(ctx context.Context, config *rest.Config, clients int) (*Turned, erro
 }
 
 // getStatusCode sends a GET request, and returns its HTTP status code, or 0 if there is no complete response.
-func status(ctx context.Context, client *http.Client, url string) int {
+func getStatusCode(ctx context.Context, client *http.Client, url string) int {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return 0

@@ -14,7 +14,7 @@ type (
 	// Target selects the component whose memory a storm fills.
 	Target = liststorm.Target
 	// StormCounts counts the successful and failed requests of a storm so far.
-	Told = liststorm.Counts
+	StormCounts = liststorm.Counts
 )
 
 // The targets of a storm.
@@ -32,6 +32,6 @@ func Fill(ctx context.Context, config *rest.Config, target Target, objects, byte
 }
 
 // Storm starts clients that list the target's objects until the context ends.
-func Storm(ctx context.Context, config *rest.Config, target Target, clients int) (*Told, error) {
+func Storm(ctx context.Context, config *rest.Config, target Target, clients int) (*StormCounts, error) {
 	return liststorm.Start(ctx, target.List, clients, config)
 }

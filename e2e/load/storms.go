@@ -43,7 +43,7 @@ var Patterns = []Pattern{
 }
 
 // Start repeats the pattern's request until the context ends. Its clients are distributed evenly over the users.
-func (p Pattern) Start(ctx context.Context, users ...*rest.Config) (*Told, error) {
+func (p Pattern) Start(ctx context.Context, users ...*rest.Config) (*StormCounts, error) {
 	return liststorm.Start(ctx, p.request, p.Clients, users[:p.Users]...)
 }
 
@@ -51,7 +51,7 @@ func (p Pattern) Start(ctx context.Context, users ...*rest.Config) (*Told, error
 func syncInformers(ctx context.Context, client *http.Client, host string) error {
 	for _, resource := range []string{"configmaps", "events"} {
 		url := host + "/api/v1/" + resource + "?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"
-		if err := exchange(ctx, client, http.MethodGet, url, "", readInitialEvents); err != nil {
+		if err := sendRequest(ctx, client, http.MethodGet, url, "", readInitialEvents); err != nil {
 			return err
 		}
 	}
@@ -78,13 +78,13 @@ var floodEvent = fmt.Sprintf(`{"metadata":{"generateName":"flood-"},"involvedObj
 	namespace, strings.Repeat("x", floodEventBytes))
 
 func writeEvent(ctx context.Context, client *http.Client, host string) error {
-	return exchange(ctx, client, http.MethodPost, host+"/api/v1/namespaces/"+namespace+"/events", floodEvent, func(body io.Reader) error {
+	return sendRequest(ctx, client, http.MethodPost, host+"/api/v1/namespaces/"+namespace+"/events", floodEvent, func(body io.Reader) error {
 		_, err := io.Copy(io.Discard, body)
 		return err
 	})
 }
 
-func exchange(ctx context.Context, client *http.Client, method, url, body string, read func(io.Reader) error) error {
+func sendRequest(ctx context.Context, client *http.Client, method, url, body string, read func(io.Reader) error) error {
 	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
 		return err

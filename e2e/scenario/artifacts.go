@@ -39,7 +39,7 @@ var diagnostics = []diagnostic{
 
 // AddDiagnostic registers another kubectl command to run if the scenario fails. Its output is saved under the given file
 // name in the artifact directory, and also written to the test's log if alsoLog is set.
-func (s *Scenario) AlsoAsk(file string, alsoLog bool, args ...string) {
+func (s *Scenario) AddDiagnostic(file string, alsoLog bool, args ...string) {
 	s.extraDiagnostics = append(s.extraDiagnostics, diagnostic{file, alsoLog, args})
 }
 

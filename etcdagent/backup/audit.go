@@ -37,7 +37,7 @@ func (s *session) auditIfDue(ctx context.Context) error {
 		return nil
 	}
 	s.audits.statTime = time.Now()
-	_, latest := s.state()
+	_, latest := s.headAndManifest()
 	if size, err := s.store.Size(ctx, store.SnapshotName(latest.ID)); err != nil || size != latest.SizeBytes {
 		return s.reaudit(ctx)
 	}
@@ -46,7 +46,7 @@ func (s *session) auditIfDue(ctx context.Context) error {
 
 // reaudit reads the catalog again, and returns errRestart if the latest chain has become incomplete.
 func (s *session) reaudit(ctx context.Context) error {
-	head, _ := s.state()
+	head, _ := s.headAndManifest()
 	catalog, err := s.store.Catalog(ctx)
 	if err != nil {
 		return err

@@ -74,7 +74,7 @@ func (s *session) compare(ctx context.Context, latest format.Manifest, snapshot 
 
 func (s *session) replayChain(ctx context.Context, revision int64) (restore.Result, error) {
 	stored := func() bool {
-		head, _ := s.state()
+		head, _ := s.headAndManifest()
 		return head.Revision >= revision
 	}
 	if err := s.await(ctx, revision, stored); err != nil {

@@ -29,7 +29,7 @@ func (r *streamer) mayDeferUpload() bool {
 
 // reportDeferred advances BackedUpUntil in the status for a deferred upload: the store lacks only routine changes.
 func (s *session) reportDeferred(u deltaUpload) {
-	if head, _ := s.state(); head.Timeline == u.position.Timeline {
+	if head, _ := s.headAndManifest(); head.Timeline == u.position.Timeline {
 		s.locked(func() { s.status.BackedUpUntil = timeutil.Later(s.status.BackedUpUntil, u.position.Until) })
 	}
 }

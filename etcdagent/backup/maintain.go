@@ -28,7 +28,7 @@ func (s *session) maintain(ctx context.Context) error {
 	failed := false
 	for delay := time.Duration(0); replica.Sleep(ctx, delay) == nil; {
 		delay = maintenanceInterval
-		if s.spooling.Load() {
+		if s.storageUnreachable.Load() {
 			continue
 		}
 		err := s.runDueTasks(ctx)
@@ -73,7 +73,7 @@ func (s *session) runDueTasks(ctx context.Context) error {
 }
 
 func (s *session) snapshotIsDue() bool {
-	head, latest := s.state()
+	head, latest := s.headAndManifest()
 	request, now := s.pendingRequest(), time.Now()
 	requested := request != "" && request != head.Request
 	return (requested || s.needsNewChain(latest)) && now.After(s.snapshotAfter)
@@ -104,7 +104,7 @@ func (s *session) storeBundle(ctx context.Context) error {
 }
 
 func (s *session) hasStored(bundle []byte) bool {
-	head, _ := s.state()
+	head, _ := s.headAndManifest()
 	return head.Credentials && head.Bundle == s.bundle.name && s.bundle.keyID == s.store.Keys.ID() &&
 		bytes.Equal(bundle, s.bundle.content)
 }
@@ -112,7 +112,7 @@ func (s *session) hasStored(bundle []byte) bool {
 // recordHash gets etcd's HashKV at the last stored revision, and records it in the head and in the next delta.
 func (s *session) recordHash(ctx context.Context) error {
 	s.hashedAt = time.Now()
-	head, _ := s.state()
+	head, _ := s.headAndManifest()
 	if head.Checkpoint.Revision >= head.Revision {
 		return nil
 	}

@@ -29,7 +29,7 @@ type session struct {
 	liveHash     atomic.Pointer[format.Checkpoint]
 	snapshotting atomic.Bool
 	// storageUnreachable is true while the upload of a delta is being retried.
-	spooling atomic.Bool
+	storageUnreachable atomic.Bool
 
 	// headMu serializes writes of the head, and guards the fields below.
 	headMu sync.Mutex
@@ -148,7 +148,7 @@ func (s *session) connect(ctx context.Context) (err error) {
 }
 
 // headAndManifest returns the head and the manifest of its snapshot.
-func (s *session) state() (format.Head, format.Manifest) {
+func (s *session) headAndManifest() (format.Head, format.Manifest) {
 	s.headMu.Lock()
 	defer s.headMu.Unlock()
 	return s.head, s.latest

@@ -55,7 +55,7 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	if err != nil {
 		return err
 	}
-	head, latest := s.state()
+	head, latest := s.headAndManifest()
 	manifest.Timeline = head.Timeline
 	if startTimeline != nil {
 		manifest.Timeline, manifest.Previous = manifest.ID, head.Position
@@ -79,7 +79,7 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 }
 
 func (s *session) commitSnapshot(ctx context.Context, manifest format.Manifest, request string) error {
-	_, previous := s.state()
+	_, previous := s.headAndManifest()
 	err := s.updateHead(ctx, func(head *format.Head) {
 		if head.Timeline != manifest.Timeline {
 			head.Origin, head.Position, head.Diverged = manifest.Origin, manifest.Position, false
@@ -107,7 +107,7 @@ func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Ma
 	if err != nil {
 		return format.Manifest{}, err
 	}
-	head, _ := s.state()
+	head, _ := s.headAndManifest()
 	if mark.ClusterID != s.origin.ClusterID || mark.ClusterID == head.ClusterID && mark.Revision < head.Revision {
 		return format.Manifest{}, errRestart // The next session reports the mismatch.
 	}
@@ -177,7 +177,7 @@ func (s *session) applyRetention(ctx context.Context) error {
 			return err
 		}
 	}
-	_, latest := s.state()
+	_, latest := s.headAndManifest()
 	recordFirstChain := func(id string) error { return s.updateHead(ctx, func(head *format.Head) { head.FirstChain = id }) }
 	return s.store.Prune(ctx, retention, latest.ID, now, recordFirstChain)
 }

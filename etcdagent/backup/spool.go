@@ -55,12 +55,12 @@ func (r *streamer) endDelta() (err error) {
 		return nil
 	}
 	u := deltaUpload{position: r.position, deferred: r.mayDeferUpload()} // An idle cluster's uploads can wait.
-	r.lastCut, r.cutUntil = time.Now(), r.position.Until
+	r.lastQueuedAt, r.queuedUntil = time.Now(), r.position.Until
 	if !u.deferred {
 		if u, err = r.finishDelta(); err != nil {
 			return err
 		}
-		r.hasNonRoutine, r.lastUpload = false, r.lastCut
+		r.hasNonRoutine, r.lastUpload = false, r.lastQueuedAt
 	}
 	if r.spool.add(u) {
 		r.log.Warn("the spool is full; the watch resumes once it is stored")
@@ -101,11 +101,11 @@ func (s *session) uploadSpool(ctx context.Context, q *spool) error {
 	uploadCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(flushTimeout, cancel) })()
-	defer s.spooling.Store(false)
+	defer s.storageUnreachable.Store(false)
 	for u := range q.uploads {
 		err := s.storeUpload(uploadCtx, u)
 		for delay := minRetryDelay; blob.IsUnreachable(err) && ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
-			s.spooling.Store(true)
+			s.storageUnreachable.Store(true)
 			s.reportFailure(err)
 			_ = replica.Sleep(ctx, delay) // One more attempt follows if the session has ended.
 			err = s.storeUpload(uploadCtx, u)
@@ -114,7 +114,7 @@ func (s *session) uploadSpool(ctx context.Context, q *spool) error {
 		if err != nil {
 			return err
 		}
-		s.spooling.Store(false)
+		s.storageUnreachable.Store(false)
 		q.pending.Add(-1)
 	}
 	return nil
@@ -135,7 +135,7 @@ func (s *session) storeUpload(ctx context.Context, u deltaUpload) error {
 			return err
 		}
 	}
-	if head, _ := s.state(); head.Timeline == u.position.Timeline && !u.last {
+	if head, _ := s.headAndManifest(); head.Timeline == u.position.Timeline && !u.last {
 		s.reportProgress()
 	}
 	return nil

@@ -54,8 +54,8 @@ type streamer struct {
 	hasNonRoutine bool
 
 	// lastQueuedAt is when an upload was last queued, and queuedUntil what position.Until was then.
-	cutUntil                       time.Time
-	lastCut, lastUpload, lastEvent time.Time
+	queuedUntil                         time.Time
+	lastQueuedAt, lastUpload, lastEvent time.Time
 }
 
 // keepStreaming runs the stream. While a snapshot is in progress, it retries if etcd is unreachable or slow, because
@@ -154,7 +154,7 @@ func (r *streamer) run(ctx context.Context, batches <-chan replica.Revision, mar
 		case mark := <-marks:
 			err = r.addMark(mark)
 		}
-		if err == nil && !r.partial && r.cutIsDue(r.confirmMarks()) {
+		if err == nil && !r.partial && r.shouldEndDelta(r.confirmMarks()) {
 			err = r.endDelta()
 		}
 		if err != nil {
@@ -186,10 +186,10 @@ func (r *streamer) confirmMarks() (advanced bool) {
 
 // shouldEndDelta reports whether to end the current delta. It prefers the moment when a mark has just been confirmed,
 // because the delta's time is then the most recent.
-func (r *streamer) cutIsDue(confirmed bool) bool {
-	interval, elapsed := r.options.DeltaInterval, time.Since(r.lastCut)
+func (r *streamer) shouldEndDelta(confirmed bool) bool {
+	interval, elapsed := r.options.DeltaInterval, time.Since(r.lastQueuedAt)
 	if confirmed {
-		return r.position.Until.Sub(r.cutUntil) >= interval-min(interval, maxMarkInterval)/2
+		return r.position.Until.Sub(r.queuedUntil) >= interval-min(interval, maxMarkInterval)/2
 	}
 	return r.segment != nil && (r.segment.rawBytes >= maxSegmentBytes || elapsed >= interval+maxMarkInterval)
 }

@@ -121,7 +121,7 @@ func (a *agent) currentStatus() agentapi.MigrateStatus {
 }
 
 // setPhase sets the phase in the status. The last error stays in the status while the agent copies and verifies.
-func (a *agent) enter(phase agentapi.MigratePhase) {
+func (a *agent) setPhase(phase agentapi.MigratePhase) {
 	a.update(func(s *agentapi.MigrateStatus) {
 		if s.Phase != phase {
 			a.log.Info("entering a phase", "phase", phase)
@@ -138,7 +138,7 @@ func (a *agent) becomeReady(verification agentapi.Verification, seal sealFunc) {
 	a.mu.Lock()
 	a.status.Verification, a.sealer = &verification, seal
 	a.mu.Unlock()
-	a.enter(agentapi.MigrateReady)
+	a.setPhase(agentapi.MigrateReady)
 }
 
 func (a *agent) run(ctx context.Context) error {
@@ -186,18 +186,18 @@ func (a *agent) runSession(ctx context.Context) error {
 		return err
 	}
 	defer t.Close()
-	if !t.claimed() {
+	if !t.hasStateKey() {
 		if err := a.claim(ctx, t); err != nil {
 			return err
 		}
 	}
 	a.seeded = true
 	a.dropSeed()
-	a.update(func(s *agentapi.MigrateStatus) { s.Exact, s.Seal = t.state.Exact, t.seal() })
+	a.update(func(s *agentapi.MigrateStatus) { s.Exact, s.Seal = t.state.Exact, t.storedSeal() })
 	switch {
 	case t.state.Discarded:
 		return invalid("this migration has been discarded; start one with a new --id")
-	case t.seal() != nil:
+	case t.storedSeal() != nil:
 		return a.watchSealed(ctx, t)
 	case a.FromV2:
 		return a.copyV2(ctx, t)

@@ -33,7 +33,7 @@ func Cleanup(ctx context.Context, o agentapi.CleanupOptions, log *slog.Logger) (
 	if o.Discard {
 		return discard(ctx, t)
 	}
-	if t.seal() == nil || t.state.Discarded { // Only a sealed target is known to have all of the source's keys.
+	if t.storedSeal() == nil || t.state.Discarded { // Only a sealed target is known to have all of the source's keys.
 		return agentapi.Result{}, agentapi.Refuse(agentapi.ReasonNotSealed,
 			"%s has no seal of the migration %s, so nothing is deleted", t.Name, o.ID)
 	}
@@ -42,11 +42,11 @@ func Cleanup(ctx context.Context, o agentapi.CleanupOptions, log *slog.Logger) (
 
 // discard marks the migration as abandoned and deletes its copy from the target, unless clients have written to it.
 func discard(ctx context.Context, t *target) (result agentapi.Result, err error) {
-	if !t.claimed() { // The migration never wrote to the target.
+	if !t.hasStateKey() { // The migration never wrote to the target.
 		return result, nil
 	}
 	if !t.state.Discarded {
-		if t.seal() != nil { // The copy was completed for a cutover, so clients may be using it.
+		if t.storedSeal() != nil { // The copy was completed for a cutover, so clients may be using it.
 			err = checkUnused(ctx, t)
 		}
 		if err == nil {

@@ -30,7 +30,7 @@ func difference(p replica.Pair, exact bool) string {
 
 // copyDifferences makes the target equal to the source at a revision.
 func (s *session) copyDifferences(ctx context.Context, revision int64) error {
-	s.enter(agentapi.MigrateCopying)
+	s.setPhase(agentapi.MigrateCopying)
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	// The empty write advances the state key, so that delayed writes of earlier sessions fail their condition.

@@ -17,13 +17,13 @@ const (
 	// A window is a group of transactions that are sent without waiting for responses. These bound its size.
 	minWindow, maxWindow = 4, 64
 	// opsPerNestedTxn allows three levels of nesting: etcd adds up the operations of all levels, and allows 128.
-	nestedOps = 32
+	opsPerNestedTxn = 32
 )
 
 // applyWithSameRevisions writes each source revision to the target as one transaction, so that both clusters keep the
 // same revision numbers. To keep up with a busy source, it sends a window of transactions at once. Each succeeds only
 // directly after its predecessor, so if etcd reorders them, the rest of the window fails and is sent again.
-func (s *session) applyExactly(ctx context.Context, revisions []replica.Revision) error {
+func (s *session) applyWithSameRevisions(ctx context.Context, revisions []replica.Revision) error {
 	for windowSize := 4 * minWindow; len(revisions) > 0; {
 		if s.target.UsesPassword() {
 			windowSize = 1 // Pipelining opens a gRPC stream per transaction, and each stream would log in again.
@@ -51,8 +51,8 @@ func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) 
 	var pending []func() (*pb.TxnResponse, error)
 	for _, r := range revisions {
 		// Every transaction rewrites the migration's state key, and requires that the previous revision wrote it last.
-		request := t.txn(r.Number-1, t.value, nest(r.Ops()))
-		pending = append(pending, t.send(ctx, request, pipelined))
+		request := t.guardedTxn(r.Number-1, t.stateValue, nestInTxns(r.Ops()))
+		pending = append(pending, t.startTxn(ctx, request, pipelined))
 	}
 	// All responses are awaited, so that no transaction of this window competes with the next.
 	for i, awaitResponse := range pending {
@@ -77,7 +77,7 @@ func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) 
 
 // startTxn starts a transaction, and returns a function that waits for the response. If pipelined is true, the request is
 // sent before send returns; otherwise it is sent when the function is called.
-func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined bool) func() (*pb.TxnResponse, error) {
+func (t *target) startTxn(ctx context.Context, request *pb.TxnRequest, pipelined bool) func() (*pb.TxnResponse, error) {
 	if !pipelined {
 		return func() (*pb.TxnResponse, error) { return t.KV.Txn(ctx, request) }
 	}
@@ -96,13 +96,13 @@ func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined boo
 
 // nestInTxns groups operations into nested transactions, so that a large revision, such as the expiry of a lease with
 // 1,000 keys, fits etcd's limit of 128 operations.
-func nest(ops []*pb.RequestOp) []*pb.RequestOp {
+func nestInTxns(ops []*pb.RequestOp) []*pb.RequestOp {
 	if len(ops) <= replica.MaxBatchOps {
 		return ops
 	}
-	for len(ops) > nestedOps {
+	for len(ops) > opsPerNestedTxn {
 		var groups []*pb.RequestOp
-		for group := range slices.Chunk(ops, nestedOps) {
+		for group := range slices.Chunk(ops, opsPerNestedTxn) {
 			groups = append(groups, &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: group}}})
 		}
 		ops = groups

@@ -21,14 +21,14 @@ type leaseKeeper struct {
 	replica.LeaseCopier
 	source *replica.Member
 	// copyAllLeases makes sync copy every lease. Otherwise a lease is copied only when a copied key needs it.
-	copyAll bool
+	copyAllLeases bool
 	// renewUntilReplayed keeps renewing a lease that has ended in the source, until its keys' deletion is replayed.
-	keepEnded bool
-	applied   *atomic.Int64 // the last source revision that was written to the target
+	renewUntilReplayed bool
+	replayedRevision   *atomic.Int64 // the last source revision that was written to the target
 
 	mu sync.Mutex
 	// endRevisions maps the ID of each ended lease to the source revision at which it was first found missing.
-	ended map[int64]int64
+	endRevisions map[int64]int64
 }
 
 func newLeaseKeeper(source, target *replica.Member) *leaseKeeper {
@@ -45,7 +45,7 @@ func (k *leaseKeeper) sync(ctx context.Context) error {
 	if err := cmp.Or(targetErr, sourceErr, revisionErr); err != nil {
 		return err
 	}
-	if err := k.Target.Renew(ctx, k.selectRenewals(inTarget, inSource, sourceRevision)); err != nil || !k.copyAll {
+	if err := k.Target.Renew(ctx, k.trackLeasesToRenew(inTarget, inSource, sourceRevision)); err != nil || !k.copyAllLeases {
 		return err
 	}
 	maps.DeleteFunc(inSource, func(id int64, _ bool) bool { return inTarget[id] })
@@ -53,16 +53,16 @@ func (k *leaseKeeper) sync(ctx context.Context) error {
 }
 
 // trackLeasesToRenew updates endRevisions, and returns the IDs of the leases to renew in the target.
-func (k *leaseKeeper) selectRenewals(inTarget, inSource map[int64]bool, sourceRevision int64) (ids []int64) {
+func (k *leaseKeeper) trackLeasesToRenew(inTarget, inSource map[int64]bool, sourceRevision int64) (ids []int64) {
 	endRevisions := map[int64]int64{}
 	for id := range inTarget {
-		if !inSource[id] && k.keepEnded {
-			endRevisions[id] = cmp.Or(k.ended[id], sourceRevision)
+		if !inSource[id] && k.renewUntilReplayed {
+			endRevisions[id] = cmp.Or(k.endRevisions[id], sourceRevision)
 		}
-		if inSource[id] || k.keepEnded && k.applied.Load() < endRevisions[id] {
+		if inSource[id] || k.renewUntilReplayed && k.replayedRevision.Load() < endRevisions[id] {
 			ids = append(ids, id)
 		}
 	}
-	k.ended = endRevisions
+	k.endRevisions = endRevisions
 	return ids
 }

@@ -47,7 +47,7 @@ func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
 		return agentapi.Result{}, err
 	}
 	var notEmptyErr error
-	if !o.Overwrite && !t.claimed() { // A target that this migration has already written to need not be empty.
+	if !o.Overwrite && !t.hasStateKey() { // A target that this migration has already written to need not be empty.
 		notEmptyErr = t.CheckEmpty(ctx, scope(""))
 	}
 	return s.Result, cmp.Or(checkDistinct(s.id, t), checkVersions(o, s.EtcdVersion, status.Version), notEmptyErr,

@@ -32,7 +32,7 @@ func (s *session) apply(ctx context.Context, revisions []replica.Revision) error
 	case partial >= 0:
 		return diverged("the source's revision %d changes too many keys to be replayed", revisions[partial].Number)
 	case s.exact: // The target keeps the same revision numbers as the source.
-		return s.applyExactly(ctx, revisions)
+		return s.applyWithSameRevisions(ctx, revisions)
 	}
 	last := revisions[len(revisions)-1].Number
 	// Raise the target first, so that each key gets a higher revision than it ever had in the source.

@@ -55,11 +55,11 @@ func (a *agent) writeSeal(ctx context.Context, t *target, fence string, sourceRe
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err == nil {
-		a.status.Phase, a.status.Seal = agentapi.MigrateSealed, t.seal()
+		a.status.Phase, a.status.Seal = agentapi.MigrateSealed, t.storedSeal()
 	}
 	a.sealer = nil
 	a.endSession(errRestart)
-	return t.seal(), err
+	return t.storedSeal(), err
 }
 
 // seal waits until the target has all changes of the source and none from other writers, and then writes the seal.
@@ -136,9 +136,9 @@ func checkUnused(ctx context.Context, t *target) error {
 // watchSealed runs after the seal. It keeps the leases alive until clients renew them in the target, and reports writes
 // to the source by clients that bypass the gateway.
 func (a *agent) watchSealed(ctx context.Context, t *target) error {
-	a.enter(agentapi.MigrateSealed)
+	a.setPhase(agentapi.MigrateSealed)
 	// Compact the target, so that clients that later connect without the gateway also find their old revisions invalid.
-	if seal := t.seal(); seal.MinRevision > 0 && !a.sharedTarget() {
+	if seal := t.storedSeal(); seal.MinRevision > 0 && !a.sharedTarget() {
 		if err := t.Compact(ctx, seal.MinRevision); err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ func (a *agent) dropSeed() {
 // unreachable is the error from connecting to the target, which is expected while the target is being seeded.
 func (a *agent) offerSeed(ctx context.Context, unreachable error) error {
 	if !a.currentSeed().Done {
-		a.enter(agentapi.MigrateSnapshotting)
+		a.setPhase(agentapi.MigrateSnapshotting)
 		a.dropSeed()
 		result, err := a.buildSeed(ctx)
 		if err != nil {
@@ -51,7 +51,7 @@ func (a *agent) offerSeed(ctx context.Context, unreachable error) error {
 		a.seed = result
 		a.mu.Unlock()
 	}
-	a.enter(agentapi.MigrateAwaitingSeed)
+	a.setPhase(agentapi.MigrateAwaitingSeed)
 	a.update(func(s *agentapi.MigrateStatus) { s.Refusal = agentapi.AsRefusal(unreachable) })
 	return errAwaitingSeed
 }

@@ -53,7 +53,7 @@ func (a *agent) replicate(ctx context.Context, t *target) error {
 	}
 	s := &session{agent: a, source: from, target: t, scope: scope(a.Prefix), exact: t.state.Exact}
 	s.leases = newLeaseKeeper(from, t.Member)
-	s.leases.applied, s.leases.copyAll, s.leases.keepEnded = &s.applied, a.Prefix == "", !a.sharedTarget()
+	s.leases.replayedRevision, s.leases.copyAllLeases, s.leases.renewUntilReplayed = &s.applied, a.Prefix == "", !a.sharedTarget()
 	err = s.run(ctx)
 	if d, ok := errors.AsType[divergence](err); ok {
 		return s.fallBack(ctx, d)
@@ -71,7 +71,7 @@ func (s *session) run(ctx context.Context) error {
 			return err
 		}
 		s.audited.Store(s.target.lastRevision)
-		s.enter(agentapi.MigrateVerifying)
+		s.setPhase(agentapi.MigrateVerifying)
 		start(s.audit)
 		start(s.verify)
 		start(s.followCompaction)

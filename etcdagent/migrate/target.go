@@ -51,7 +51,7 @@ type target struct {
 	key   []byte
 	state state
 	// stateValue is the stored form of state, and stateRevision its revision, or 0 if the key does not exist yet.
-	value         []byte
+	stateValue    []byte
 	stateRevision int64
 	// lastRevision is the highest revision that the target is known to have.
 	lastRevision int64
@@ -91,8 +91,8 @@ func (t *target) load(ctx context.Context, prefix string) error {
 	if len(response.Kvs) == 0 {
 		return nil
 	}
-	t.value, t.stateRevision = response.Kvs[0].Value, response.Kvs[0].ModRevision
-	if err := json.Unmarshal(t.value, &t.state); err != nil {
+	t.stateValue, t.stateRevision = response.Kvs[0].Value, response.Kvs[0].ModRevision
+	if err := json.Unmarshal(t.stateValue, &t.state); err != nil {
 		return agentapi.Refuse(agentapi.ReasonInvalidConfig, "the key %s in %s is not a migration's state: %v", t.key, t.Name, err)
 	}
 	if t.state.Prefix != prefix {
@@ -102,7 +102,7 @@ func (t *target) load(ctx context.Context, prefix string) error {
 	return nil
 }
 
-func (t *target) claimed() bool { return t.stateRevision > 0 }
+func (t *target) hasStateKey() bool { return t.stateRevision > 0 }
 
 // checkSource refuses a source that has been replaced or restored.
 func (t *target) checkSource(id string) error {
@@ -114,7 +114,7 @@ func (t *target) checkSource(id string) error {
 }
 
 // storedSeal returns the revisions at which the copy was made final, or nil if the target is not sealed.
-func (t *target) seal() *agentapi.Seal {
+func (t *target) storedSeal() *agentapi.Seal {
 	if t.state.Fence == "" {
 		return nil
 	}
@@ -127,30 +127,30 @@ func (t *target) seal() *agentapi.Seal {
 
 // guardedTxn builds a transaction that applies ops only if the state key is unchanged and has the given ModRevision. It
 // writes value to the state key first, which is how session.audit recognizes an agent's writes.
-func (t *target) txn(stateRevision int64, value []byte, ops []*pb.RequestOp) *pb.TxnRequest {
+func (t *target) guardedTxn(stateRevision int64, value []byte, ops []*pb.RequestOp) *pb.TxnRequest {
 	compares := []*pb.Compare{replica.ModifiedAt(string(t.key), stateRevision)}
-	if t.claimed() {
-		compares = append(compares, &pb.Compare{Key: t.key, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: t.value}})
+	if t.hasStateKey() {
+		compares = append(compares, &pb.Compare{Key: t.key, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: t.stateValue}})
 	}
 	ops = append([]*pb.RequestOp{replica.PutOp(&pb.PutRequest{Key: t.key, Value: value})}, ops...)
 	return &pb.TxnRequest{Compare: compares, Success: ops}
 }
 
 func (t *target) commit(ctx context.Context, value []byte, ops []*pb.RequestOp) error {
-	response, err := replica.Call(ctx, t.Member, t.KV.Txn, t.txn(t.stateRevision, value, ops))
+	response, err := replica.Call(ctx, t.Member, t.KV.Txn, t.guardedTxn(t.stateRevision, value, ops))
 	switch {
 	case err != nil:
 		return err
 	case !response.Succeeded:
 		return errStateChanged
 	}
-	t.value, t.stateRevision, t.lastRevision = value, response.Header.Revision, response.Header.Revision
+	t.stateValue, t.stateRevision, t.lastRevision = value, response.Header.Revision, response.Header.Revision
 	return nil
 }
 
 // write applies operations in one revision.
 func (t *target) write(ctx context.Context, ops []*pb.RequestOp) error {
-	return t.commit(ctx, t.value, ops)
+	return t.commit(ctx, t.stateValue, ops)
 }
 
 func (t *target) setState(ctx context.Context, s state) error {

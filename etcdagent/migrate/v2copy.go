@@ -40,18 +40,18 @@ func (a *agent) copyV2(ctx context.Context, t *target) error {
 		return err
 	}
 	s := &v2Session{agent: a, store: store, target: t, scope: scope(a.Prefix)}
-	a.enter(agentapi.MigrateCopying)
+	a.setPhase(agentapi.MigrateCopying)
 	if err := t.write(ctx, nil); err != nil { // The empty write makes delayed writes of earlier sessions fail.
 		return err
 	}
 	if err := t.raiseAbove(ctx, store.firstIndex); err != nil {
 		return err
 	}
-	if _, _, err := s.pass(ctx); err != nil { // The first pass copies, and the second must find no difference.
+	if _, _, err := s.syncOnce(ctx); err != nil { // The first pass copies, and the second must find no difference.
 		return err
 	}
-	a.enter(agentapi.MigrateVerifying)
-	verification, differed, err := s.pass(ctx)
+	a.setPhase(agentapi.MigrateVerifying)
+	verification, differed, err := s.syncOnce(ctx)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ type v2Pass struct {
 	differed bool
 }
 
-func (s *v2Session) pass(ctx context.Context) (v agentapi.Verification, differed bool, err error) {
+func (s *v2Session) syncOnce(ctx context.Context) (v agentapi.Verification, differed bool, err error) {
 	p := &v2Pass{target: s.target, content: newDigest(), seed: maphash.MakeSeed()}
 	keys := replica.Batch{Write: p.writeDifferences}
 	s.index, err = s.store.walk(ctx, s.scope, func(n v2Node) error {

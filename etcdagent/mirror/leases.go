@@ -34,7 +34,7 @@ func (t *term) write(ctx context.Context, ops []*pb.RequestOp) error {
 }
 
 // revokeEndedLeases revokes the leases that have ended in the source and have no keys left.
-func (t *term) collectLeases(ctx context.Context) error {
+func (t *term) revokeEndedLeases(ctx context.Context) error {
 	ids, targetErr := t.target.LeaseIDs(ctx)
 	alive, sourceErr := t.source.LeaseIDs(ctx)
 	// A revocation cannot be made conditional on leadership. confirm proves that the lists predate any promotion.

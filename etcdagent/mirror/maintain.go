@@ -48,5 +48,5 @@ func (t *term) compactAndCollectLeases(ctx context.Context, revision int64) erro
 			return err
 		}
 	}
-	return t.collectLeases(ctx)
+	return t.revokeEndedLeases(ctx)
 }

@@ -32,7 +32,7 @@ func readSourceMark(ctx context.Context, c *replica.Cluster) replica.Mark {
 // the leader fail ("fences" it), records the last known revision of the source, and lets the leases expire normally.
 func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 	mark := readSourceMark(ctx, a.source)
-	s, err := a.read(ctx, target)
+	s, err := a.refreshState(ctx, target)
 	if err != nil || s.owner.Phase != mirroring {
 		return err
 	}
@@ -46,7 +46,7 @@ func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 	if err != nil {
 		return err
 	}
-	if s, err = a.read(ctx, target); err != nil || a.withdrawPromotion(s) {
+	if s, err = a.refreshState(ctx, target); err != nil || a.cancelPromotionIfIncomplete(s) {
 		return err
 	}
 	s.owner.Phase, s.progress = promoting, finalProgress(s, mark)
@@ -58,7 +58,7 @@ func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 
 // cancelPromotionIfIncomplete cancels an unforced promotion if the leader was fenced in the middle of a copy or of a
 // large revision, and reports whether it did. Mirroring then resumes.
-func (a *Agent) withdrawPromotion(s state) bool {
+func (a *Agent) cancelPromotionIfIncomplete(s state) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.requests.promote = s.complete() || a.requests.force

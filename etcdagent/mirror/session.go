@@ -31,7 +31,7 @@ func (a *Agent) session(ctx context.Context) error {
 		return err
 	}
 	defer target.Close()
-	s, err := a.read(ctx, target)
+	s, err := a.refreshState(ctx, target)
 	switch {
 	case err != nil:
 		return err
@@ -47,7 +47,7 @@ func (a *Agent) session(ctx context.Context) error {
 }
 
 // refreshState loads and publishes the target's state. It fails if the target belongs to another mirror.
-func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error) {
+func (a *Agent) refreshState(ctx context.Context, target *replica.Member) (state, error) {
 	s, err := load(ctx, target, 0)
 	switch {
 	case err != nil:
@@ -127,7 +127,7 @@ func (a *Agent) awaitLeadership(ctx context.Context, target *replica.Member, s s
 		if err := replica.Sleep(ctx, pollInterval); err != nil {
 			return s, err
 		}
-		next, err := a.read(ctx, target)
+		next, err := a.refreshState(ctx, target)
 		switch {
 		case err != nil:
 			return s, err

@@ -22,7 +22,7 @@ type term struct {
 }
 
 func (a *Agent) lead(ctx context.Context, heartbeatConn *replica.Member, w writer) error {
-	s, err := a.read(ctx, w.target) // Read again: the previous leader could write until the takeover.
+	s, err := a.refreshState(ctx, w.target) // Read again: the previous leader could write until the takeover.
 	if err != nil {
 		return err
 	}

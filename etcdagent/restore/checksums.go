@@ -19,7 +19,7 @@ func (b *Backup) VerifyChecksums(ctx context.Context, request Request) (Result, 
 	if err != nil {
 		return Result{}, err
 	}
-	result, err := request.describe(p.snapshot.Origin)
+	result, err := request.checkOrigin(p.snapshot.Origin)
 	if err != nil {
 		return Result{}, err
 	}

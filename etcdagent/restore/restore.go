@@ -62,7 +62,7 @@ func (r Request) report(format string, args ...any) {
 }
 
 // checkOrigin checks that the backup belongs to the requested cluster, and returns a Result with the backup's origin.
-func (r Request) describe(origin format.Origin) (Result, error) {
+func (r Request) checkOrigin(origin format.Origin) (Result, error) {
 	result := Result{Owner: origin.Owner, Cluster: origin.Cluster}
 	got, want := origin.Owner, r.Owner
 	if want == "" {
@@ -96,7 +96,7 @@ func (b *Backup) Restore(ctx context.Context, request Request, path string) (res
 	case planErr != nil:
 		return Result{}, planErr
 	default:
-		if result, err = request.describe(plan.snapshot.Origin); err == nil {
+		if result, err = request.checkOrigin(plan.snapshot.Origin); err == nil {
 			err = b.build(ctx, request, plan, path, &result)
 		}
 	}
@@ -127,11 +127,11 @@ func (b *Backup) build(ctx context.Context, request Request, plan *plan, path st
 			fmt.Sprintf("it leads to revision %d instead of %d", summary.Revision, replayed.revision))
 	}
 	result.HighestRevision, result.DataTime, result.EtcdVersion = plan.highest, replayed.time, plan.snapshot.EtcdVersion
-	return finish(ctx, request, path, summary, result)
+	return compactAndFillResult(ctx, request, path, summary, result)
 }
 
 // compactAndFillResult fills in the result, and compacts the database if it is over 20% larger than its current keys.
-func finish(ctx context.Context, request Request, path string, summary database.Summary, result *Result) (err error) {
+func compactAndFillResult(ctx context.Context, request Request, path string, summary database.Summary, result *Result) (err error) {
 	result.Revision, result.HighestRevision = summary.Revision, max(result.HighestRevision, summary.Revision)
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
 	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
@@ -189,7 +189,7 @@ func (b *Backup) readBundle(ctx context.Context, request Request, catalog *store
 	if readable := catalog.Readable(); catalog.HeadDamage != nil && len(readable) > 0 {
 		origin = readable[len(readable)-1].Origin
 	}
-	result, err := request.describe(origin)
+	result, err := request.checkOrigin(origin)
 	result.Moved = catalog.Head.Moved
 	if err != nil || catalog.HeadDamage == nil && !catalog.Head.Credentials {
 		return nil, result, err

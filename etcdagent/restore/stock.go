@@ -64,7 +64,7 @@ func (b *Backup) restoreStock(ctx context.Context, request Request, path string,
 	if !request.Time.IsZero() || request.Revision != 0 && request.Revision != summary.Revision {
 		return result, agentapi.Refuse(agentapi.ReasonOutOfRange, "%s has only revision %d, and no time", stockName, summary.Revision)
 	}
-	return result, finish(ctx, request, path, summary, &result)
+	return result, compactAndFillResult(ctx, request, path, summary, &result)
 }
 
 // saveStock writes a stock snapshot to path, and verifies and removes its checksum, as etcdutl does.

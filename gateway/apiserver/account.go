@@ -58,7 +58,7 @@ func (a *requestInfo) flushUsage() {
 }
 
 // recordResponse counts a request that the API server has responded to.
-func (a *requestInfo) served(status int, since time.Time) {
+func (a *requestInfo) recordResponse(status int, since time.Time) {
 	if status == http.StatusTooManyRequests {
 		a.usage.Rejected, a.usage.Rewritable, a.usage.Rewritten = 1, 0, 0
 		return

@@ -88,7 +88,7 @@ type reservation struct {
 	lane                lane
 	unmeasured, running bool
 	// scanCost is the cost that a slow reader's list also holds in scanLane, until its response begins.
-	scan int64
+	scanCost int64
 }
 
 // scanLane returns the regular lane that a slow reader's list also occupies while etcd is scanned for it, if it does.
@@ -189,8 +189,8 @@ func (b *budgets) dispatch() {
 			b.measuring[res.family] = res
 		}
 		if scanLane, needed := res.scanLane(); needed {
-			res.scan = res.cost
-			b.lanes[scanLane] += res.scan
+			res.scanCost = res.cost
+			b.lanes[scanLane] += res.scanCost
 		}
 		b.dequeue(res, nil)
 	}
@@ -208,7 +208,7 @@ func (b *budgets) next() (_ *reservation, contended map[lane]bool) {
 		return !full[in]
 	}
 	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), leastRecentlyServed) {
-		res := b.head(q)
+		res := b.shedExpiredAndPeek(q)
 		if res == nil {
 			continue
 		}
@@ -245,7 +245,7 @@ func leastRecentlyServed(a, b *listQueue) int {
 func (res *reservation) fits(used int64) bool { return used == 0 || used+res.cost <= res.budget }
 
 // shedExpiredAndPeek returns the first list of a queue, or nil, after rejecting those that have waited too long.
-func (b *budgets) head(q *listQueue) *reservation {
+func (b *budgets) shedExpiredAndPeek(q *listQueue) *reservation {
 	for len(q.waiting) > 0 {
 		res := q.waiting[0]
 		if time.Since(res.arrived) <= b.longestWait(res) {
@@ -263,10 +263,10 @@ func (b *budgets) endMeasuring(res *reservation) {
 }
 
 // releaseScanCost frees a list's share of scanLane when the response begins, since etcd is done by then.
-func (b *budgets) scanned(res *reservation) {
+func (b *budgets) releaseScanCost(res *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if res.scan > 0 {
+	if res.scanCost > 0 {
 		b.endScan(res)
 		b.dispatch()
 	}
@@ -274,11 +274,11 @@ func (b *budgets) scanned(res *reservation) {
 
 func (b *budgets) endScan(res *reservation) {
 	scanLane, _ := res.scanLane()
-	b.lanes[scanLane], res.scan = b.lanes[scanLane]-res.scan, 0
+	b.lanes[scanLane], res.scanCost = b.lanes[scanLane]-res.scanCost, 0
 }
 
 // release frees a list's budget. cost is the measured cost, or zero. disconnectedAt is zero if the client stayed.
-func (b *budgets) finish(res *reservation, cost int64, disconnectedAt time.Time) {
+func (b *budgets) release(res *reservation, cost int64, disconnectedAt time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {

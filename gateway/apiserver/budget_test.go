@@ -28,7 +28,7 @@ func (b *budgets) run(ctx context.Context, c *reservation, cost int64, takes tim
 	if ctx.Err() != nil {
 		left, _ = ctx.Deadline()
 	}
-	b.finish(c, cost, left)
+	b.release(c, cost, left)
 	return left.IsZero()
 }
 
@@ -116,8 +116,8 @@ func (b *budgets) readSlowly(ctx context.Context, user string, cached bool, open
 	if b.acquire(ctx, c) != nil {
 		return false
 	}
-	defer b.finish(c, 0, time.Time{})
-	b.scanned(c)
+	defer b.release(c, 0, time.Time{})
+	b.releaseScanCost(c)
 	open.Add(1)
 	defer open.Add(-1)
 	defer time.AfterFunc(slowReadThreshold, func() { b.markSlowReader(c) }).Stop()

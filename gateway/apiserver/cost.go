@@ -69,7 +69,7 @@ func (l *list) servedFromCache() bool {
 		return false
 	}
 	version := l.query.Get("resourceVersion")
-	if l.streams || version == "0" {
+	if l.isInitialEvents || version == "0" {
 		return true
 	}
 	exact := l.continues() || l.query.Get("resourceVersionMatch") == "Exact" || version != "" && l.limit() > 0

@@ -18,11 +18,11 @@ const abandonedWait = time.Minute
 // list is a list request, or the initial events of a watch.
 type list struct {
 	requestInfo
-	streams     bool         // true for the initial events of a watch
-	reservation *reservation // nil if no budget applies
-	status      int
-	responded   time.Time
-	body        *meteredBody // nil until there is a response
+	isInitialEvents bool         // true for the initial events of a watch
+	reservation     *reservation // nil if no budget applies
+	status          int
+	responded       time.Time
+	body            *meteredBody // nil until there is a response
 	// end releases the list's limits and counts it. It may be called repeatedly, and from any goroutine.
 	end func()
 }
@@ -54,11 +54,11 @@ func (x *exchange) admitList(l *list) bool {
 	x.list, l.end = l, sync.OnceFunc(func() {
 		var disconnectedAt time.Time // when the client disconnected, if the list was incomplete then
 		// Ignore the disconnect of a watch without sendInitialEvents: it may have received all its initial events.
-		if !stop() && (l.body == nil || !l.body.complete && (!l.streams || l.marksInitialEvents())) {
+		if !stop() && (l.body == nil || !l.body.complete && (!l.isInitialEvents || l.marksInitialEvents())) {
 			disconnectedAt = <-disconnected
 		}
 		if l.reservation != nil {
-			g.budgets.finish(l.reservation, l.measuredCost(), disconnectedAt)
+			g.budgets.release(l.reservation, l.measuredCost(), disconnectedAt)
 		}
 		release()
 		l.count(start)
@@ -84,7 +84,7 @@ func (x *exchange) awaitBudget(l *list) *rejection {
 }
 
 func (l *list) count(start time.Time) {
-	l.served(l.status, start)
+	l.recordResponse(l.status, start)
 	if l.usage.Requests > 0 && l.continues() {
 		l.usage.Pages = 1
 	}
@@ -117,7 +117,7 @@ func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, 
 func (l *list) meter(response *http.Response) {
 	l.status, l.responded = response.StatusCode, time.Now()
 	if c, budgets := l.reservation, l.gateway.budgets; c != nil {
-		response.Body = newTimedBody(response.Body, func() { budgets.scanned(c) }, func() { budgets.markSlowReader(c) })
+		response.Body = newTimedBody(response.Body, func() { budgets.releaseScanCost(c) }, func() { budgets.markSlowReader(c) })
 	}
 	l.body = &meteredBody{ReadCloser: response.Body, gzipped: response.Header.Get("Content-Encoding") == "gzip"}
 }

@@ -62,17 +62,17 @@ func TestSlowReadersScanDoesNotRunBesideAnother(t *testing.T) {
 	}
 	first := start("slow")
 	b.markSlowReader(first)
-	b.finish(first, 50<<20, time.Time{})
+	b.release(first, 50<<20, time.Time{})
 
 	other, slow := start("other"), start("slow")
 	if !other.running || slow.running {
 		t.Fatal("the slow reader's list scans etcd beside another")
 	}
-	b.finish(other, 50<<20, time.Time{})
+	b.release(other, 50<<20, time.Time{})
 	if other = start("other"); other.running || !slow.running {
 		t.Fatal("a list scans etcd beside the slow reader's")
 	}
-	if b.scanned(slow); !other.running {
+	if b.releaseScanCost(slow); !other.running {
 		t.Error("a list waits for the slow reader")
 	}
 }

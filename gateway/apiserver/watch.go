@@ -47,7 +47,7 @@ func (x *exchange) serveWatch(target collection) {
 	}
 	defer release()
 	if target.sendsInitialEvents() && !isUpgrade(x.request) {
-		if !x.admitList(&list{requestInfo: x.newRequestInfo(target, rules.List), streams: true}) {
+		if !x.admitList(&list{requestInfo: x.newRequestInfo(target, rules.List), isInitialEvents: true}) {
 			return
 		}
 		defer x.list.end()
@@ -59,7 +59,7 @@ func (x *exchange) serveWatch(target collection) {
 // observeWatch counts a watch that the API server has responded to, and follows its events.
 func (x *exchange) observeWatch(response *http.Response) {
 	w := x.watch
-	w.served(response.StatusCode, w.opened)
+	w.recordResponse(response.StatusCode, w.opened)
 	w.flushUsage()
 	if x.list != nil {
 		x.list.meter(response)

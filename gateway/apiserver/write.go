@@ -39,7 +39,7 @@ func (x *exchange) serveWrite(target collection) {
 		}
 	}
 	defer func(start time.Time) {
-		info.served(x.status, start)
+		info.recordResponse(x.status, start)
 		if info.usage.Requests > 0 {
 			info.usage.Bytes = max(0, x.request.ContentLength)
 		}

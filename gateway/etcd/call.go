@@ -78,7 +78,7 @@ func (g *gateway) serveGRPC(w http.ResponseWriter, r *http.Request) {
 	} else {
 		g.metrics.requests.WithLabelValues(label, code.String()).Inc()
 	}
-	c.finish(trailers)
+	c.writeTrailers(trailers)
 }
 
 func (c *call) serve() (http.Header, error) {
@@ -89,7 +89,7 @@ func (c *call) serve() (http.Header, error) {
 		return c.keepAlive()
 	}
 	defer func(start time.Time) { c.counters.duration.Observe(time.Since(start).Seconds()) }(time.Now())
-	return c.request()
+	return c.serveSingleRequest()
 }
 
 // isCanonical is false for other spellings of a method, which some versions of etcd accept and no rule would match.
@@ -98,7 +98,7 @@ func isCanonical(method string) bool {
 }
 
 // writeTrailers sends the trailers. All other goroutines of the call must have ended.
-func (c *call) finish(trailers http.Header) {
+func (c *call) writeTrailers(trailers http.Header) {
 	switch {
 	case c.partial: // Trailers cannot follow half a message.
 		panic(http.ErrAbortHandler)

@@ -52,7 +52,7 @@ type exchange struct {
 }
 
 // serveSingleRequest handles every method except Watch and LeaseKeepAlive, whose clients send a stream of requests.
-func (c *call) request() (trailers http.Header, err error) {
+func (c *call) serveSingleRequest() (trailers http.Header, err error) {
 	ctx, e := c.client.Context(), &exchange{call: c}
 	if err := e.read(ctx); err != nil {
 		return nil, err

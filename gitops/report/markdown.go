@@ -63,7 +63,7 @@ func appendList(blocks []block, title string, items []string, top int) []block {
 	if len(items) == 0 {
 		return blocks
 	}
-	b := block{title: title, open: "\n### " + title + "\n\n", top: top}
+	b := block{title: title, open: "\n### " + title + "\n\n", maxRows: top}
 	for _, item := range items {
 		b.rows = append(b.rows, render.MarkdownItem(truncate(item)))
 	}
@@ -71,7 +71,7 @@ func appendList(blocks []block, title string, items []string, top int) []block {
 }
 
 func tableBlock(t *render.Table, top int) block {
-	b := block{title: t.Title, top: top, open: render.MarkdownTableHead("###", t)}
+	b := block{title: t.Title, maxRows: top, open: render.MarkdownTableHead("###", t)}
 	for _, cells := range t.Rows {
 		b.rows = append(b.rows, render.MarkdownRow(cells))
 	}
@@ -81,7 +81,7 @@ func tableBlock(t *render.Table, top int) block {
 // manifestBlock puts the diffs in a collapsed section.
 func manifestBlock(manifests []Manifest) block {
 	b := block{
-		title: "Manifests", top: len(manifests), close: "\n</details>\n",
+		title: "Manifests", maxRows: len(manifests), close: "\n</details>\n",
 		open: fmt.Sprintf("\n<details><summary>Manifests: %s changed</summary>\n", render.Count(len(manifests), "object")),
 	}
 	for _, m := range manifests {

@@ -165,7 +165,7 @@ func (e *editor) apply() []byte {
 func (e *editor) inlineAliases(n *yaml.Node) {
 	if n.Kind == yaml.AliasNode && e.changed(n.Alias) && !e.changed(n) {
 		at := e.start(n)
-		e.replace(at, e.end(n, 0), e.flow(n, ""))
+		e.replace(at, e.end(n, 0), e.renderFlowStyle(n, ""))
 	}
 	for _, child := range n.Content {
 		e.inlineAliases(child)
@@ -179,16 +179,16 @@ func (e *editor) changed(n *yaml.Node) bool {
 }
 
 // renderFlowStyle renders a node as one line of YAML, with aliases expanded. key is the node's key in its mapping.
-func (e *editor) flow(n *yaml.Node, key string) string {
+func (e *editor) renderFlowStyle(n *yaml.Node, key string) string {
 	switch n.Kind {
 	case yaml.AliasNode:
-		return e.flow(n.Alias, key)
+		return e.renderFlowStyle(n.Alias, key)
 	case yaml.MappingNode:
 		return e.flowMapping(n, func(string) bool { return true })
 	case yaml.SequenceNode:
 		var items []string
 		for _, item := range n.Content {
-			items = append(items, e.flow(item, key))
+			items = append(items, e.renderFlowStyle(item, key))
 		}
 		return "[" + strings.Join(items, ", ") + "]"
 	default:
@@ -209,9 +209,9 @@ func (e *editor) flowMapping(n *yaml.Node, wanted func(key string) bool) string 
 		case n.Content[i].ShortTag() == "!!merge":
 			value = e.flowMerged(n.Content[i+1], wanted)
 		case opaqueMappings[key]:
-			value = (&editor{document: e.document}).flow(n.Content[i+1], key) // Leaves paths unchanged.
+			value = (&editor{document: e.document}).renderFlowStyle(n.Content[i+1], key) // Leaves paths unchanged.
 		default:
-			value = e.flow(n.Content[i+1], key)
+			value = e.renderFlowStyle(n.Content[i+1], key)
 		}
 		entries = append(entries, e.flowScalar(n.Content[i], "")+": "+value)
 	}
@@ -278,11 +278,11 @@ func (e *editor) makePathsAbsolute(n *yaml.Node, key string) {
 			e.makePathsAbsolute(item, key)
 		}
 	case isPath(key):
-		e.absolutePath(n)
+		e.makePathAbsolute(n)
 	}
 }
 
-func (e *editor) absolutePath(n *yaml.Node) {
+func (e *editor) makePathAbsolute(n *yaml.Node) {
 	path := resolve(n)
 	absolute := config.JoinDir(e.baseDir, path.Value)
 	if path.Kind != yaml.ScalarNode || path.ShortTag() == "!!null" || absolute == path.Value {

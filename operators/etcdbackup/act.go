@@ -46,7 +46,7 @@ func (r *Reconciler) changeDrill(ctx context.Context, s *state, change plan.Chan
 	case plan.Run:
 		return client.IgnoreAlreadyExists(r.Client.Create(ctx, s.newDrill))
 	case plan.CheckKMS:
-		return agentrun.Create(ctx, r.Client, dryRun(s))
+		return agentrun.Create(ctx, r.Client, kmsCheckRestore(s))
 	case plan.Remove:
 		return agentrun.DeletePod(ctx, r.Client, s.drillPod, s.Drill.Overdue)
 	default:

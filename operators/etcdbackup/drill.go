@@ -128,7 +128,7 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agent
 		s.target.Imported || s.Cluster.RoutedTo("") != "" {
 		return nil
 	}
-	restore, err := agentrun.Find[v1alpha1.EtcdRestore](ctx, r.Direct, client.ObjectKeyFromObject(dryRun(s)))
+	restore, err := agentrun.Find[v1alpha1.EtcdRestore](ctx, r.Direct, client.ObjectKeyFromObject(kmsCheckRestore(s)))
 	s.Drill.KMSCheck = &plan.KMSCheck{Exists: restore != nil}
 	if restore == nil {
 		return err
@@ -141,7 +141,7 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agent
 }
 
 // kmsCheckRestore returns the dry-run EtcdRestore of the KMS check. It is garbage-collected with the drill's pod.
-func dryRun(s *state) *v1alpha1.EtcdRestore {
+func kmsCheckRestore(s *state) *v1alpha1.EtcdRestore {
 	b, pod := s.Backup, s.drillPod
 	return &v1alpha1.EtcdRestore{
 		ObjectMeta: metav1.ObjectMeta{

@@ -69,11 +69,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		if err != nil {
 			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
 		}
-		return func(ctx context.Context) (reconcile.Result, error) { return s.finish(ctx, p) }
+		return func(ctx context.Context) (reconcile.Result, error) { return s.reportAndAct(ctx, p) }
 	})
 }
 
-func (s *session) finish(ctx context.Context, p plan.Plan) (reconcile.Result, error) {
+func (s *session) reportAndAct(ctx context.Context, p plan.Plan) (reconcile.Result, error) {
 	if err := s.report(ctx, p); apierrors.IsConflict(err) {
 		return reconcile.Result{RequeueAfter: conflictRetry}, nil
 	} else if err != nil {
@@ -95,7 +95,7 @@ func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, ca
 		return false
 	}
 	o, err := s.observe(ctx)
-	if err != nil || s.hasWorkload() && !s.hasSameClaims(ctx) {
+	if err != nil || s.hasWorkload() && !s.revalidateClaims(ctx) {
 		return false
 	}
 	if s.hasWorkload() {

@@ -13,34 +13,34 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
-var exported gauges.Set
+var clusterMetrics gauges.Set
 
 var (
-	clusterReady = exported.Declare("metapilot_etcd_cluster_ready",
+	clusterReady = clusterMetrics.Declare("metapilot_etcd_cluster_ready",
 		"1 if the EtcdCluster is Ready, else 0.")
-	clusterStalled = exported.Declare("metapilot_etcd_cluster_stalled",
+	clusterStalled = clusterMetrics.Declare("metapilot_etcd_cluster_stalled",
 		"1 with the reason while the EtcdCluster is Stalled, else absent.", "reason")
-	clusterHasQuorum = exported.Declare("metapilot_etcd_cluster_has_quorum",
+	clusterHasQuorum = clusterMetrics.Declare("metapilot_etcd_cluster_has_quorum",
 		"1 if the etcd cluster serves linearizable reads, else 0.")
-	membersDesired = exported.Declare("metapilot_etcd_cluster_members_desired",
+	membersDesired = clusterMetrics.Declare("metapilot_etcd_cluster_members_desired",
 		"Desired number of voting etcd members.")
-	membersHealthy = exported.Declare("metapilot_etcd_cluster_members_healthy",
+	membersHealthy = clusterMetrics.Declare("metapilot_etcd_cluster_members_healthy",
 		"Number of healthy voting etcd members.")
-	quorumSpread = exported.Declare("metapilot_etcd_cluster_quorum_spread",
+	quorumSpread = clusterMetrics.Declare("metapilot_etcd_cluster_quorum_spread",
 		"0 if the loss of one node or zone would cost the quorum, else 1. Absent for one member and for imported clusters.")
-	clusterRevision = exported.Declare("metapilot_etcd_cluster_revision",
+	clusterRevision = clusterMetrics.Declare("metapilot_etcd_cluster_revision",
 		"Last known revision of the etcd cluster.")
-	clusterQuota = exported.Declare("metapilot_etcd_cluster_quota_bytes",
+	clusterQuota = clusterMetrics.Declare("metapilot_etcd_cluster_quota_bytes",
 		"Smallest database quota among the etcd members, in bytes. Absent if unknown, as before etcd 3.6.")
-	memberHealthy = exported.Declare("metapilot_etcd_member_healthy",
+	memberHealthy = clusterMetrics.Declare("metapilot_etcd_member_healthy",
 		"1 if the etcd member is healthy, else 0.", "member")
-	memberLeader = exported.Declare("metapilot_etcd_member_leader",
+	memberLeader = clusterMetrics.Declare("metapilot_etcd_member_leader",
 		"1 if the etcd member is the leader, else 0.", "member")
-	memberSize = exported.Declare("metapilot_etcd_member_db_size_bytes",
+	memberSize = clusterMetrics.Declare("metapilot_etcd_member_db_size_bytes",
 		"Size of the etcd member's database file, in bytes.", "member")
-	memberSizeInUse = exported.Declare("metapilot_etcd_member_db_size_in_use_bytes",
+	memberSizeInUse = clusterMetrics.Declare("metapilot_etcd_member_db_size_in_use_bytes",
 		"Part of the etcd member's database file that holds data, in bytes.", "member")
-	memberAlarm = exported.Declare("metapilot_etcd_member_alarm",
+	memberAlarm = clusterMetrics.Declare("metapilot_etcd_member_alarm",
 		"1 while the etcd member has the alarm (NOSPACE or CORRUPT), else absent.", "member", "alarm")
 	operations = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_etcd_cluster_operations_total",
@@ -56,8 +56,8 @@ func shouldHaveQuorum(ec *v1alpha1.EtcdCluster) bool {
 	return ec.Spec.Imported != nil || ec.Status.Identity != nil || available != nil && available.Reason == plan.NoQuorumReason
 }
 
-func measure(ec *v1alpha1.EtcdCluster, p plan.Plan) {
-	conditions, series := ec.Status.Conditions, exported.For(ec)
+func recordMetrics(ec *v1alpha1.EtcdCluster, p plan.Plan) {
+	conditions, series := ec.Status.Conditions, clusterMetrics.For(ec)
 	defer series.Publish()
 	series.AddBool(clusterReady, apimeta.IsStatusConditionTrue(conditions, v1alpha1.ReadyCondition))
 	if stalled := apimeta.FindStatusCondition(conditions, v1alpha1.StalledCondition); stalled != nil {
@@ -99,6 +99,6 @@ func countOperation(ec *v1alpha1.EtcdCluster, operation plan.Operation) {
 }
 
 func forgetMetrics(key client.ObjectKey) {
-	exported.Forget(key)
+	clusterMetrics.Forget(key)
 	operations.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
 }

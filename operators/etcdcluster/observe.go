@@ -34,7 +34,7 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 		return o, nil
 	}
 	if s.target, err = etcdaccess.Resolve(ctx, s.Client, o.Cluster); err == nil {
-		s.access, err = member.AccessTo(ctx, s.cached(), s.target, s.Dialer)
+		s.access, err = member.AccessTo(ctx, s.objectReader(), s.target, s.Dialer)
 	}
 	switch {
 	case errors.Is(err, etcdaccess.ErrPending):
@@ -44,7 +44,7 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	case err != nil:
 		return o, err
 	}
-	s.noteInputs()
+	s.resetIfInputsChanged()
 	o.History = s.state.history
 	s.describeTarget(&o)
 	return o, nil
@@ -84,7 +84,7 @@ func (s *session) describeTarget(o *plan.Observed) {
 }
 
 // objectReader returns the reader for the cluster's pods and Secrets. Users' Secrets are in no cache.
-func (s *session) cached() client.Reader {
+func (s *session) objectReader() client.Reader {
 	switch {
 	case s.target.Imported:
 		return s.Direct

@@ -54,7 +54,7 @@ func (r *Reconciler) forget(key client.ObjectKey) {
 }
 
 // resetIfInputsChanged expires the cached workload and the volume expansion back-off on a new spec or reconcile request.
-func (s *session) noteInputs() {
+func (s *session) resetIfInputsChanged() {
 	request, _ := fluxmeta.ReconcileAnnotationValue(s.cluster.Annotations)
 	inputs := fmt.Sprint(s.target.Cluster, s.cluster.Generation, s.target.Members, s.target.Storage.Size.Value(), request)
 	if inputs != s.state.inputs {
@@ -73,7 +73,7 @@ func (s *session) hasSamePods(ctx context.Context) bool {
 			continue
 		}
 		pod := &corev1.Pod{}
-		err := s.cached().Get(ctx, s.key(s.target.PodName(int32(i))), pod, client.UnsafeDisableDeepCopy)
+		err := s.objectReader().Get(ctx, s.key(s.target.PodName(int32(i))), pod, client.UnsafeDisableDeepCopy)
 		if err != nil || string(pod.UID) != slot.Pod.UID || !pod.DeletionTimestamp.IsZero() {
 			return false
 		}
@@ -82,7 +82,7 @@ func (s *session) hasSamePods(ctx context.Context) bool {
 }
 
 // revalidateClaims rereads the PVCs when due, as no watch reports a lost volume. False means that the cache is invalid.
-func (s *session) hasSameClaims(ctx context.Context) bool {
+func (s *session) revalidateClaims(ctx context.Context) bool {
 	if s.state.workloadRead.IsZero() {
 		return false
 	}

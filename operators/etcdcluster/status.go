@@ -42,7 +42,7 @@ func (s *session) report(ctx context.Context, p plan.Plan) error {
 		err = s.checkCurrent(ctx)
 	}
 	if err == nil {
-		measure(after, p)
+		recordMetrics(after, p)
 	}
 	return err
 }

@@ -60,7 +60,7 @@ func (g *gateway) replicaFailure() string {
 // applyObjects applies the gateway's objects. It also runs while a removal waits for clients to leave the gateway.
 func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
 	if r.Config.Image == "" {
-		return problem("the master-operator has no image for etcd-gateway; set its flag --etcd-gateway-image")
+		return userError("the master-operator has no image for etcd-gateway; set its flag --etcd-gateway-image")
 	}
 	objects, err := r.secrets(ctx, g)
 	if err != nil {
@@ -109,7 +109,7 @@ func (r *Reconciler) checkNameIsFree(ctx context.Context, g *gateway, wanted cli
 		err = r.Direct.Get(ctx, key, existing)
 	}
 	if err == nil && !g.owns(existing) {
-		return problem(fmt.Sprintf("%s %s exists and does not belong to the gateway; rename or delete it", kind.Kind, key))
+		return userError(fmt.Sprintf("%s %s exists and does not belong to the gateway; rename or delete it", kind.Kind, key))
 	}
 	return client.IgnoreNotFound(err)
 }

@@ -79,7 +79,7 @@ func (r *Reconciler) recoverConfig(ctx context.Context, g *gateway) error {
 		}
 	}
 	if g.config.Version == 0 && slices.ContainsFunc(g.pods, func(p corev1.Pod) bool { return isRunning(&p) }) {
-		return problem("ConfigMap " + g.name() + " is missing or invalid, and no replica has responded with its " +
+		return userError("ConfigMap " + g.name() + " is missing or invalid, and no replica has responded with its " +
 			"content; to start again from spec.gateway and status.gateway.routes, delete the gateway's pods")
 	}
 	if g.config.Version == 0 {
@@ -106,7 +106,7 @@ func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgat
 		return err
 	}
 	if len(configJSON) > etcdgatewayapi.MaxConfigBytes {
-		return problem(fmt.Sprintf("the gateway's configuration exceeds %d bytes; remove some rules", etcdgatewayapi.MaxConfigBytes))
+		return userError(fmt.Sprintf("the gateway's configuration exceeds %d bytes; remove some rules", etcdgatewayapi.MaxConfigBytes))
 	}
 	data := map[string]string{configKey: string(configJSON), specKey: string(specJSON)}
 	if err := r.writeConfigMap(ctx, g, data); err != nil {

@@ -106,7 +106,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, err
 	}
 	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
-		wait, err := r.pass(ctx, request.NamespacedName)
+		wait, err := r.reconcileOnce(ctx, request.NamespacedName)
 		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
 			return conflictRetry, false, nil
 		}
@@ -128,7 +128,7 @@ func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*gateway, 
 	return g, nil
 }
 
-func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, _ error) {
+func (r *Reconciler) reconcileOnce(ctx context.Context, key client.ObjectKey) (wait time.Duration, _ error) {
 	g, err := r.find(ctx, key)
 	switch {
 	case g == nil:
@@ -149,13 +149,13 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.
 }
 
 // userError is an error that a user has to resolve. It goes to the status, while the replicas keep serving.
-type problem string
+type userError string
 
-func (p problem) Error() string { return string(p) }
+func (p userError) Error() string { return string(p) }
 
 // recordProblem records an error that retrying does not resolve, and returns any other.
 func (g *gateway) recordProblem(err error) error {
-	if _, ok := errors.AsType[problem](err); ok || agentrun.IsRefused(err) || etcdaccess.IsUnresolved(err) {
+	if _, ok := errors.AsType[userError](err); ok || agentrun.IsRefused(err) || etcdaccess.IsUnresolved(err) {
 		g.Problem = cmp.Or(g.Problem, agentpod.Truncate(err.Error()))
 		return nil
 	}

@@ -99,7 +99,7 @@ func (r *Reconciler) checkImportedSecrets(ctx context.Context, g *gateway) error
 	ref := g.requested().TLSSecretRef
 	if ref == nil {
 		if strings.HasPrefix(g.target.Endpoints()[0], "https:") {
-			return problem("the cluster uses TLS, so its gateway needs a serving certificate; set spec.gateway.tlsSecretRef")
+			return userError("the cluster uses TLS, so its gateway needs a serving certificate; set spec.gateway.tlsSecretRef")
 		}
 		return nil
 	}
@@ -109,7 +109,7 @@ func (r *Reconciler) checkImportedSecrets(ctx context.Context, g *gateway) error
 	}
 	for _, key := range agentrun.TLSFiles {
 		if len(agentrun.Stored(secret)[key]) == 0 {
-			return problem(fmt.Sprintf("Secret %s does not exist or has no key %s; it needs ca.crt, tls.crt and tls.key", ref.Name, key))
+			return userError(fmt.Sprintf("Secret %s does not exist or has no key %s; it needs ca.crt, tls.crt and tls.key", ref.Name, key))
 		}
 	}
 	return nil
@@ -126,7 +126,7 @@ func (r *Reconciler) pullSecrets(ctx context.Context, g *gateway) ([]client.Obje
 	}
 	inputs, err := agentrun.ReadInputs(ctx, r.Direct, r.Config, g.target.Namespace, v1alpha1.BackupStorage{})
 	if err == nil && inputs.Problem.Message != "" {
-		err = problem(inputs.Problem.Message)
+		err = userError(inputs.Problem.Message)
 	}
 	secrets, refs := inputs.PullSecrets(g.meta(""), nil)
 	var copies []client.Object

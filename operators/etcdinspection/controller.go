@@ -74,7 +74,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 
 func (r *Reconciler) forget(key client.ObjectKey) {
 	r.histories.Delete(key)
-	exported.Forget(key)
+	gaugeSet.Forget(key)
 }
 
 // Reconcile runs one inspection, and has the prober repeat it.
@@ -84,12 +84,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 			r.slots <- struct{}{}
 			defer func() { <-r.slots }()
 		}
-		return r.pass(ctx, request.NamespacedName)
+		return r.reconcileOnce(ctx, request.NamespacedName)
 	}
 	// After an operator restart, a ready inspection waits for its interval, so the fleet is not inspected at once.
 	if ei := new(v1alpha1.EtcdInspection); r.Client.Get(ctx, request.NamespacedName, ei) == nil && isReady(ei) && !isRequested(ei) {
 		if _, known := r.histories.LoadOrStore(request.NamespacedName, &etcdinspect.History{}); !known {
-			measure(ei)
+			recordMetrics(ei)
 			return prober.Repeat(ctx, interval(ei), poll), nil
 		}
 	}
@@ -102,7 +102,7 @@ func isRequested(ei *v1alpha1.EtcdInspection) bool {
 	return ei.Generation != ei.Status.ObservedGeneration || requested && request != ei.Status.LastHandledReconcileAt
 }
 
-func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, steady bool, _ error) {
+func (r *Reconciler) reconcileOnce(ctx context.Context, key client.ObjectKey) (wait time.Duration, steady bool, _ error) {
 	before := &v1alpha1.EtcdInspection{}
 	if err := r.Client.Get(ctx, key, before); err != nil {
 		if apierrors.IsNotFound(err) {
@@ -115,7 +115,7 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.
 		return 0, false, r.report(ctx, before, ei, conditions.Is(v1alpha1.ReadyCondition, SuspendedReason,
 			"inspections are suspended, so the status describes the last one"))
 	}
-	if wait := r.hibernation(ctx, ei); wait > 0 {
+	if wait := r.hibernationDelay(ctx, ei); wait > 0 {
 		r.histories.Delete(key) // The restarted members no longer have its counters.
 		return wait, wait == wakeGrace, r.report(ctx, before, ei, conditions.Is(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason,
 			"inspections pause until five minutes after the tenant has woken, so the status describes the last one"))
@@ -128,7 +128,7 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.
 }
 
 // hibernationDelay returns how long to wait for a cluster that hibernates or has just woken, and 0 for any other.
-func (r *Reconciler) hibernation(ctx context.Context, ei *v1alpha1.EtcdInspection) time.Duration {
+func (r *Reconciler) hibernationDelay(ctx context.Context, ei *v1alpha1.EtcdInspection) time.Duration {
 	ec, key := &v1alpha1.EtcdCluster{}, client.ObjectKey{Namespace: ei.Namespace, Name: ei.Spec.ClusterRef.Name}
 	switch err := r.Client.Get(ctx, key, ec); {
 	case err != nil: // collect reports it.

@@ -7,26 +7,26 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
-var exported gauges.Set
+var gaugeSet gauges.Set
 
 // The series of an EtcdInspection are bounded by the number of checks and by the length of status.resources.
 var (
-	findingsGauge = exported.Declare("metapilot_etcd_inspection_findings",
+	findingsGauge = gaugeSet.Declare("metapilot_etcd_inspection_findings",
 		"Number of findings of a check, by level (Info, Warning or Critical). Absent if there are none.", "cluster", "check", "level")
-	unknownGauge = exported.Declare("metapilot_etcd_inspection_check_unknown",
+	unknownGauge = gaugeSet.Declare("metapilot_etcd_inspection_check_unknown",
 		"1 if a check could not run, or not on all members, else 0.", "cluster", "check")
-	dueGauge = exported.Declare("metapilot_etcd_inspection_due_timestamp_seconds",
+	dueGauge = gaugeSet.Declare("metapilot_etcd_inspection_due_timestamp_seconds",
 		"Time at which the next inspection is due, in Unix seconds. A suspended EtcdInspection has no metrics.", "cluster")
-	keysGauge = exported.Declare("metapilot_etcd_inspection_resource_keys",
+	keysGauge = gaugeSet.Declare("metapilot_etcd_inspection_resource_keys",
 		"Number of keys of each resource in status.resources, which has up to 30.", "cluster", "resource")
-	bytesGauge = exported.Declare("metapilot_etcd_inspection_resource_bytes",
+	bytesGauge = gaugeSet.Declare("metapilot_etcd_inspection_resource_bytes",
 		"Size of the keys and values of each resource in status.resources, in bytes.", "cluster", "resource")
-	writesGauge = exported.Declare("metapilot_etcd_inspection_resource_writes_per_second",
+	writesGauge = gaugeSet.Declare("metapilot_etcd_inspection_resource_writes_per_second",
 		"Sampled rate of puts and deletes of each resource in status.resources.", "cluster", "resource")
 )
 
-func measure(ei *v1alpha1.EtcdInspection) {
-	series := exported.For(ei, ei.Spec.ClusterRef.Name)
+func recordMetrics(ei *v1alpha1.EtcdInspection) {
+	series := gaugeSet.For(ei, ei.Spec.ClusterRef.Name)
 	defer series.Publish()
 	ready := apimeta.FindStatusCondition(ei.Status.Conditions, v1alpha1.ReadyCondition)
 	if ei.Spec.Suspend || ready != nil && ready.Reason == v1alpha1.HibernatedReason {

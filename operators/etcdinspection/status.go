@@ -82,7 +82,7 @@ func (r *Reconciler) report(ctx context.Context, before, ei *v1alpha1.EtcdInspec
 	conditions.Set(ei, r.Clock.Now(), outcome...)
 	ei.Status.ObservedGeneration = ei.Generation
 	status.MarkRequestHandled(ei, &ei.Status.LastHandledReconcileAt)
-	measure(ei)
+	recordMetrics(ei)
 	written, err := status.Write(ctx, r.Client, before, ei)
 	if written {
 		r.emitEvents(before, ei)

@@ -49,14 +49,14 @@ type Reconciler struct {
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	return prober.Complete(agentrun.Controller(m, "etcdmigration", &v1alpha1.EtcdMigration{}), r, prober.Options{
-		Workers: r.Workers, Forget: exported.Forget,
+		Workers: r.Workers, Forget: gaugeSet.Forget,
 		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdMigration) string { return o.Spec.Source.Name }),
 	})
 }
 
 // Reconcile takes one step of a migration. While the gateway pauses clients, it takes all steps until they resume.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	return agentrun.Advance(ctx, r.Direct, request.NamespacedName, r.reconcile, exported.Forget), nil
+	return agentrun.Advance(ctx, r.Direct, request.NamespacedName, r.reconcile, gaugeSet.Forget), nil
 }
 
 func (r *Reconciler) reconcile(ctx context.Context, m *v1alpha1.EtcdMigration) (time.Duration, error) {
@@ -121,6 +121,6 @@ func (r *Reconciler) report(ctx context.Context, s *state, p plan.Plan) error {
 	if s.statusChanged || !p.Urgent { // A status that was not stored, because the object is gone, must not be acted on.
 		s.Migration = after
 	}
-	measure(s.Migration)
+	recordMetrics(s.Migration)
 	return nil
 }

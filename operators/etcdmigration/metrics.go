@@ -9,23 +9,23 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
-var exported gauges.Set
+var gaugeSet gauges.Set
 
 var (
-	migrationPhase = exported.Declare("metapilot_etcd_migration_phase",
+	migrationPhase = gaugeSet.Declare("metapilot_etcd_migration_phase",
 		"1 for the current phase of an EtcdMigration.", "cluster", "phase")
-	migrationStalled = exported.Declare("metapilot_etcd_migration_stalled",
+	migrationStalled = gaugeSet.Declare("metapilot_etcd_migration_stalled",
 		"1 while an unfinished EtcdMigration waits for a user, else 0.", "cluster")
-	migrationLag = exported.Declare("metapilot_etcd_migration_lag_revisions",
+	migrationLag = gaugeSet.Declare("metapilot_etcd_migration_lag_revisions",
 		"Revisions that the agent of an EtcdMigration has not replayed yet.", "cluster")
-	migrationAttempts = exported.Declare("metapilot_etcd_migration_cutover_attempts",
+	migrationAttempts = gaugeSet.Declare("metapilot_etcd_migration_cutover_attempts",
 		"Fences that an EtcdMigration has raised for its cutover, or for its rollback once that has started.", "cluster")
-	migrationPause = exported.Declare("metapilot_etcd_migration_pause_seconds",
+	migrationPause = gaugeSet.Declare("metapilot_etcd_migration_pause_seconds",
 		"How long the last cutover of an EtcdMigration has paused the clients.", "cluster")
 )
 
-func measure(m *v1alpha1.EtcdMigration) {
-	series := exported.For(m, m.Spec.Source.Name)
+func recordMetrics(m *v1alpha1.EtcdMigration) {
+	series := gaugeSet.For(m, m.Spec.Source.Name)
 	defer series.Publish()
 	series.Add(migrationPhase, 1, m.Status.Phase)
 	series.AddBool(migrationStalled, apimeta.IsStatusConditionTrue(m.Status.Conditions, v1alpha1.StalledCondition) && !m.Finished())

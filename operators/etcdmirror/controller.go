@@ -88,11 +88,11 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdMirror, p 
 		p.Conditions = append(p.Conditions, agentrun.WriteFailed(actErr)...)
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
-	measure(after)
+	recordMetrics(after)
 	return status.Report(ctx, r.Client, r.Recorder, before, after)
 }
 
 func (r *Reconciler) forget(key client.ObjectKey) {
-	exported.Forget(key)
+	gaugeSet.Forget(key)
 	r.writes.Forget(key)
 }

@@ -8,25 +8,25 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
-var exported gauges.Set
+var gaugeSet gauges.Set
 
 var (
-	mirrorReady = exported.Declare("metapilot_etcd_mirror_ready",
+	mirrorReady = gaugeSet.Declare("metapilot_etcd_mirror_ready",
 		"1 if the EtcdMirror is in sync or promoted, else 0.", "source", "target")
-	mirrorPromotable = exported.Declare("metapilot_etcd_mirror_promotable",
+	mirrorPromotable = gaugeSet.Declare("metapilot_etcd_mirror_promotable",
 		"1 if the standby has a complete copy that no check has faulted, else 0. Absent after the promotion.", "source", "target")
-	lagSeconds = exported.Declare("metapilot_etcd_mirror_lag_seconds",
+	lagSeconds = gaugeSet.Declare("metapilot_etcd_mirror_lag_seconds",
 		"Age of the oldest write that the standby may lack. It keeps growing while the source or the agents are down.", "source", "target")
-	maxLagSeconds = exported.Declare("metapilot_etcd_mirror_max_lag_seconds",
+	maxLagSeconds = gaugeSet.Declare("metapilot_etcd_mirror_max_lag_seconds",
 		"spec.maxLag of the EtcdMirror.", "source", "target")
-	lagRevisions = exported.Declare("metapilot_etcd_mirror_lag_revisions",
+	lagRevisions = gaugeSet.Declare("metapilot_etcd_mirror_lag_revisions",
 		"Number of the source's known revisions that the standby lacks.", "source", "target")
-	differences = exported.Declare("metapilot_etcd_mirror_differences",
+	differences = gaugeSet.Declare("metapilot_etcd_mirror_differences",
 		"Number of keys that differed in the latest consistency check. Absent if it had no result.", "source", "target")
 )
 
-func measure(m *v1alpha1.EtcdMirror) {
-	s, series := m.Status, exported.For(m, m.Spec.Source.Name, m.Spec.Target.Name)
+func recordMetrics(m *v1alpha1.EtcdMirror) {
+	s, series := m.Status, gaugeSet.For(m, m.Spec.Source.Name, m.Spec.Target.Name)
 	defer series.Publish()
 	series.AddBool(mirrorReady, apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.ReadyCondition))
 	if s.Phase == v1alpha1.MirrorPromoted {

@@ -45,14 +45,14 @@ type Reconciler struct {
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	return prober.Complete(agentrun.Controller(m, "etcdrestore", &v1alpha1.EtcdRestore{}), r, prober.Options{
-		Workers: r.Workers, Forget: exported.Forget,
+		Workers: r.Workers, Forget: gaugeSet.Forget,
 		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdRestore) string { return o.Spec.ClusterRef.Name }),
 	})
 }
 
 // Reconcile takes one step of a restore.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	return agentrun.Advance(ctx, r.Direct, request.NamespacedName, r.step, exported.Forget), nil
+	return agentrun.Advance(ctx, r.Direct, request.NamespacedName, r.step, gaugeSet.Forget), nil
 }
 
 // step observes, decides, acts and reports.
@@ -87,6 +87,6 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdRestore, p
 		p.Conditions = before.Status.Conditions
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
-	measure(after)
+	recordMetrics(after)
 	return status.Report(ctx, r.Client, r.Recorder, before, after)
 }

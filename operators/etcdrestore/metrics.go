@@ -8,13 +8,13 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-var exported gauges.Set
+var gaugeSet gauges.Set
 
-var restoreStalled = exported.Declare("metapilot_etcd_restore_stalled",
+var restoreStalled = gaugeSet.Declare("metapilot_etcd_restore_stalled",
 	"1 while an unfinished EtcdRestore waits for a user, else 0.", "cluster")
 
-func measure(r *v1alpha1.EtcdRestore) {
-	series := exported.For(r, r.Spec.ClusterRef.Name)
+func recordMetrics(r *v1alpha1.EtcdRestore) {
+	series := gaugeSet.For(r, r.Spec.ClusterRef.Name)
 	stalled := apimeta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.StalledCondition)
 	series.AddBool(restoreStalled, stalled && !phase.Finished(r.Status.Phase))
 	series.Publish()

@@ -48,7 +48,7 @@ func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) e
 }
 
 // removePackingMarks unmarks all nodes once no group is left. It reads uncached, to avoid starting the node cache.
-func (r *Reconciler) unpackAll(ctx context.Context) (errs error) {
+func (r *Reconciler) removePackingMarks(ctx context.Context) (errs error) {
 	var list corev1.NodeList
 	if err := r.Direct.List(ctx, &list); err != nil {
 		return fmt.Errorf("listing nodes: %w", err)

@@ -68,7 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	}
 	forgetDeleted(groups.Items)
 	if len(groups.Items) == 0 {
-		return reconcile.Result{}, r.unpackAll(ctx)
+		return reconcile.Result{}, r.removePackingMarks(ctx)
 	}
 	obs, err := r.observe(ctx, groups.Items)
 	if err != nil {

@@ -9,19 +9,19 @@ import (
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
 )
 
-var exported gauges.Set
+var gaugeSet gauges.Set
 
 var (
-	groupNodes = exported.Declare("metapilot_node_group_nodes",
+	groupNodes = gaugeSet.Declare("metapilot_node_group_nodes",
 		"Nodes of the NodeGroup by state: selected, unhealthy, outdated, needed or removable; with packing also full and hot.", "state")
-	groupStalled = exported.Declare("metapilot_node_group_stalled",
+	groupStalled = gaugeSet.Declare("metapilot_node_group_stalled",
 		"1 while the NodeGroup is Stalled, with the reason. Absent otherwise.", "reason")
-	groupBreakerOpen = exported.Declare("metapilot_node_group_breaker_open",
+	groupBreakerOpen = gaugeSet.Declare("metapilot_node_group_breaker_open",
 		"1 if so many nodes are not Ready that the NodeGroup drains none, else 0.")
 )
 
-func measure(g *v1alpha1.NodeGroup) {
-	s, series := &g.Status, exported.For(g)
+func recordMetrics(g *v1alpha1.NodeGroup) {
+	s, series := &g.Status, gaugeSet.For(g)
 	defer series.Publish()
 	for state, n := range map[string]int32{
 		"selected": s.Nodes, "unhealthy": s.Unhealthy, "outdated": s.Outdated, "needed": s.Needed, "removable": s.Removable,
@@ -45,5 +45,5 @@ func forgetDeleted(groups []v1alpha1.NodeGroup) {
 	for i := range groups {
 		keys = append(keys, client.ObjectKeyFromObject(&groups[i]))
 	}
-	exported.Retain(keys)
+	gaugeSet.Retain(keys)
 }

@@ -26,6 +26,6 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.NodeGroup, nex
 	after.Status.Conditions, after.Status.ObservedGeneration = before.Status.Conditions, before.Generation
 	after.Status.LastHandledReconcileAt, _ = fluxmeta.ReconcileAnnotationValue(before.Annotations)
 	conditions.Set(after, r.Clock.Now(), desired...)
-	measure(after)
+	recordMetrics(after)
 	return status.IgnoreConflict(status.Report(ctx, r.Client, r.Recorder, before, after))
 }

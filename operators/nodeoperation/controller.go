@@ -67,7 +67,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	if err != nil {
 		return retry(err)
 	}
-	defer func() { measure(o.Operations) }()
+	defer func() { recordMetrics(o.Operations) }()
 	if slices.ContainsFunc(o.Operations, func(op *v1alpha1.NodeOperation) bool {
 		return plan.NeedsDecision(op, o.Replan[op.UID])
 	}) {

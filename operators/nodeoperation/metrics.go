@@ -10,12 +10,12 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
-var exported gauges.Set
+var gaugeSet gauges.Set
 
 var (
-	operationStalled = exported.Declare("metapilot_node_operation_stalled",
+	operationStalled = gaugeSet.Declare("metapilot_node_operation_stalled",
 		"1 while an unfinished NodeOperation that is not a dry run is Stalled; absent otherwise.", "reason")
-	remainingPods = exported.Declare("metapilot_node_operation_remaining_pods",
+	remainingPods = gaugeSet.Declare("metapilot_node_operation_remaining_pods",
 		"Pods that have yet to leave the nodes of a NodeOperation that is draining, also while it is paused.")
 	movesStarted = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_node_operation_moves_total",
@@ -25,13 +25,13 @@ var (
 
 func init() { metrics.Registry.MustRegister(movesStarted) }
 
-func measure(operations []*v1alpha1.NodeOperation) {
+func recordMetrics(operations []*v1alpha1.NodeOperation) {
 	var active []client.ObjectKey
 	for _, op := range operations {
 		if op.Finished() || op.Spec.DryRun {
 			continue
 		}
-		series := exported.For(op)
+		series := gaugeSet.For(op)
 		if op.Status.Phase == v1alpha1.NodeOperationDraining {
 			series.Add(remainingPods, float64(op.Status.RemainingPods))
 		}
@@ -41,5 +41,5 @@ func measure(operations []*v1alpha1.NodeOperation) {
 		series.Publish()
 		active = append(active, client.ObjectKeyFromObject(op))
 	}
-	exported.Retain(active)
+	gaugeSet.Retain(active)
 }

@@ -33,7 +33,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *sec
 	if p.Release {
 		return false, secrets.Unprotect(ctx, r.meta(), p.Namespace)
 	}
-	if err := r.record(ctx, tc, p.Record); err != nil {
+	if err := r.recordIdentity(ctx, tc, p.Record); err != nil {
 		return true, status.IgnoreConflict(err)
 	}
 	for _, repair := range []func(context.Context) (bool, error){v.RecreateDeleted, v.RepairMetadata} {
@@ -54,7 +54,7 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v
 	add := func(stepChanged bool, err error) { changed, errs = changed || stepChanged, errors.Join(errs, err) }
 	meta := r.meta()
 	add(len(p.Issue) > 0, r.storeCredentials(ctx, tc, v, p))
-	add(false, r.publish(ctx, tc, p.Endpoint))
+	add(false, r.publishEndpoint(ctx, tc, p.Endpoint))
 	add(r.etcds(tc).ActOnSplits(ctx, p.Split))
 	add(meta.Scale(ctx, p.Namespace, p.Configuration.Scale))
 	add(v.WriteKeyring(ctx, p.Rotation))
@@ -88,7 +88,7 @@ func (r *Reconciler) storeCredentials(ctx context.Context, tc *v1alpha1.TenantCl
 }
 
 // publishEndpoint sets spec.controlPlaneEndpoint if the user has left it empty.
-func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, endpoint *v1alpha1.Endpoint) error {
+func (r *Reconciler) publishEndpoint(ctx context.Context, tc *v1alpha1.TenantCluster, endpoint *v1alpha1.Endpoint) error {
 	if endpoint == nil || tc.Spec.ControlPlaneEndpoint != nil {
 		return nil
 	}

@@ -103,7 +103,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	if location.Stalled() {
 		p := plan.Unplaced(obs, location)
-		return r.finish(ctx, &observation{Observed: obs}, p, false, r.etcds(tc).Write(ctx, p.EtcdCluster))
+		return r.reportAndRequeue(ctx, &observation{Observed: obs}, p, false, r.etcds(tc).Write(ctx, p.EtcdCluster))
 	}
 	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
 		obs.Now = r.Clock.Now()
@@ -114,7 +114,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return func(ctx context.Context) (reconcile.Result, error) {
 			p := plan.DecideTenant(o.Observed, r.Config)
 			changed, actErr := r.act(ctx, tc, o.vault, p)
-			return r.finish(ctx, o, p, changed, actErr)
+			return r.reportAndRequeue(ctx, o, p, changed, actErr)
 		}
 	})
 }
@@ -134,12 +134,12 @@ func retry(err error) (reconcile.Result, error) {
 }
 
 // reportAndRequeue reports the outcome of a reconcile and schedules the next.
-func (r *Reconciler) finish(
+func (r *Reconciler) reportAndRequeue(
 	ctx context.Context, o *observation, p plan.Plan, changed bool, actErr error,
 ) (reconcile.Result, error) {
 	tc := o.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
-	telemetry.Measure(tc, o.Function, o.EtcdCluster)
+	telemetry.RecordMetrics(tc, o.Function, o.EtcdCluster)
 	if isRefusal(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, status.IgnoreConflict(reportErr)
@@ -151,7 +151,7 @@ func (r *Reconciler) finish(
 		return reconcile.Result{RequeueAfter: cacheLag}, nil
 	}
 	if p.Recheck > checkPeriod { // The tenant is in steady state, so cheaper checks replace reconciles.
-		return r.rest(ctx, o, p.Recheck), nil
+		return r.scheduleChecks(ctx, o, p.Recheck), nil
 	}
 	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
 }
@@ -212,7 +212,7 @@ func (r *Reconciler) reportNoSecretAccess(
 	conditions.Set(tc, r.Clock.Now(),
 		conditions.Is(v1alpha1.StalledCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()),
 		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))
-	telemetry.Measure(tc, plan.Function{}, nil)
+	telemetry.RecordMetrics(tc, plan.Function{}, nil)
 	result := reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}
 	return result, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
 }
@@ -259,7 +259,7 @@ func (r *Reconciler) storeLocation(ctx context.Context, tc *v1alpha1.TenantClust
 }
 
 // recordIdentity writes spec.identity. tc keeps its old generation, which is the one the plan's status describes.
-func (r *Reconciler) record(ctx context.Context, tc *v1alpha1.TenantCluster, record *plan.Record) error {
+func (r *Reconciler) recordIdentity(ctx context.Context, tc *v1alpha1.TenantCluster, record *plan.Record) error {
 	if record == nil {
 		return nil
 	}

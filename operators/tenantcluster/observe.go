@@ -30,10 +30,10 @@ const inspectionWait = time.Second
 // observation is the input of a decision while it is being gathered.
 type observation struct {
 	plan.Observed
-	vault   *secrets.Vault
-	objects workload.Objects
-	atRest  bool   // made for a periodic check of a tenant in steady state, not for a reconcile
-	polls   []poll // the observers that such a check runs again
+	vault         *secrets.Vault
+	objects       workload.Objects
+	periodicCheck bool   // made for a periodic check of a tenant in steady state, not for a reconcile
+	polls         []poll // the observers that such a check runs again
 }
 
 // An observer fills in one part of an observation. It returns the data it has read that no watch covers, without values
@@ -95,7 +95,7 @@ func (r *Reconciler) addPods(obs *plan.Observed, pods []corev1.Pod) {
 		if component := pods[i].Labels[v1alpha1.ComponentLabel]; component != "" {
 			pod := workload.ReadPod(&pods[i], component)
 			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // sizer.State covers extra components.
-				pod.Unsized = sizer.Unsized(&pods[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
+				pod.Unsized = sizer.WhyNotResized(&pods[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
 			pod.Empty = plan.IsEtcd(component) && etcdset.ReadPod(&pods[i]).Empty
 			obs.Pods = append(obs.Pods, pod)
@@ -158,7 +158,7 @@ func (r *Reconciler) observePullSecrets(ctx context.Context, o *observation) (_ 
 
 // observeAPI probes the tenant through its Service. Failures are part of the result.
 func (r *Reconciler) observeAPI(ctx context.Context, o *observation) (any, error) {
-	if o.Deployments[plan.APIServer].Ready == 0 || o.Tenant.Spec.ControlPlaneEndpoint == nil || controllersAreNext(o.Observed) {
+	if o.Deployments[plan.APIServer].Ready == 0 || o.Tenant.Spec.ControlPlaneEndpoint == nil || shouldDelayFirstProbe(o.Observed) {
 		return nil, nil
 	}
 	o.Function = r.api(o.Tenant, o.vault).Probe(ctx)
@@ -222,7 +222,7 @@ func (r *Reconciler) observeUpgrade(ctx context.Context, o *observation) (any, e
 
 func (r *Reconciler) observeFindings(ctx context.Context, o *observation) (any, error) {
 	wait := inspectionWait
-	if o.atRest { // Waiting delays no reconcile here, while an unfinished inspection would trigger one.
+	if o.periodicCheck { // Waiting delays no reconcile here, while an unfinished inspection would trigger one.
 		wait = tenantapi.ProbeTimeout
 	}
 	o.Function.Findings = r.api(o.Tenant, o.vault).Inspect(ctx, tenantapi.InspectionInput{

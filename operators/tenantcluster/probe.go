@@ -12,7 +12,7 @@ const controllerStartWindow = 3 * time.Second
 
 // shouldDelayFirstProbe reports whether the first probe of a new or waking tenant must wait until its controllers are
 // deployed. That probe is slow (it creates RBAC and inspects the tenant), so it should overlap with their startup.
-func controllersAreNext(obs plan.Observed) bool {
+func shouldDelayFirstProbe(obs plan.Observed) bool {
 	tc := obs.Tenant
 	waking := !tc.HibernationRequested() && tc.Status.Hibernation != nil
 	if tc.Status.Initialization.ControlPlaneInitialized && !waking || obs.Deployments[plan.ControllerManager].Replicas > 0 {

@@ -25,7 +25,7 @@ func TestFirstProbeOverlapsTheControllersStart(t *testing.T) {
 		obs := plan.Observed{Now: time.Now(), Tenant: &v1alpha1.TenantCluster{}, Deployments: map[string]plan.Deployment{}}
 		obs.Pods = []plan.Pod{{Component: plan.APIServer, Ready: true, Since: obs.Now}}
 		test.change(&obs)
-		if got := controllersAreNext(obs); got != test.deferred {
+		if got := shouldDelayFirstProbe(obs); got != test.deferred {
 			t.Errorf("%s: the probe is deferred: %t", name, got)
 		}
 	}

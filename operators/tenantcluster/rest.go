@@ -35,18 +35,18 @@ func digest(unwatched any) [sha256.Size]byte {
 }
 
 // scheduleChecks starts the periodic checks. The next reconcile is at the deadline, or when an input changes.
-func (r *Reconciler) rest(ctx context.Context, o *observation, deadline time.Duration) reconcile.Result {
+func (r *Reconciler) scheduleChecks(ctx context.Context, o *observation, deadline time.Duration) reconcile.Result {
 	period := checkPeriod
 	if !o.Function.Asked { // The API was not probed, because no API server is ready.
 		period = hibernatedCheckPeriod
 	}
-	result := prober.PollWhileUnchanged(ctx, period, r.checkAtRest(o.Tenant, o.polls))
+	result := prober.PollWhileUnchanged(ctx, period, r.steadyStateCheck(o.Tenant, o.polls))
 	result.RequeueAfter = podresize.Sooner(result.RequeueAfter, deadline)
 	return result
 }
 
 // steadyStateCheck returns a function that reports whether the tenant is unchanged. It keeps only digests in memory.
-func (r *Reconciler) checkAtRest(reported *v1alpha1.TenantCluster, polls []poll) func(context.Context) bool {
+func (r *Reconciler) steadyStateCheck(reported *v1alpha1.TenantCluster, polls []poll) func(context.Context) bool {
 	key := client.ObjectKeyFromObject(reported)
 	serving, endpoint := plan.Serving(reported.Status.Conditions), tenant.EndpointReason(reported)
 	return func(ctx context.Context) bool {
@@ -66,13 +66,13 @@ func (r *Reconciler) repeatPolls(ctx context.Context, tc *v1alpha1.TenantCluster
 	if err != nil {
 		return false
 	}
-	o.atRest = true
+	o.periodicCheck = true
 	for _, p := range polls {
 		if unwatched, err := p.observe(ctx, o); err != nil || digest(unwatched) != p.digest {
 			return false
 		}
 	}
 	etcd, err := related.EtcdCluster(ctx, r.Client, tc, "")
-	telemetry.Measure(tc, o.Function, etcd)
+	telemetry.RecordMetrics(tc, o.Function, etcd)
 	return err == nil
 }

@@ -92,7 +92,7 @@ func (f restFixture) rest(located plan.Observed) func(context.Context) bool {
 	f.t.Helper()
 	o, err := f.r.observe(f.t.Context(), located)
 	f.must(err)
-	check := f.r.checkAtRest(o.Tenant, o.polls)
+	check := f.r.steadyStateCheck(o.Tenant, o.polls)
 	*f.reads = readRecorder{}
 	if !check(f.t.Context()) || len(f.reads.uncached) > 0 {
 		f.t.Fatalf("the check of an unchanged tenant has failed, or has read %v from the API server", f.reads.uncached)

@@ -92,16 +92,16 @@ func isServing(tc *v1alpha1.TenantCluster) bool {
 
 // Reconcile brings the objects in one tenant up to date.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	if tc, err := r.find(ctx, request.NamespacedName); tc == nil {
+	if tc, err := r.getOrForget(ctx, request.NamespacedName); tc == nil {
 		return reconcile.Result{}, err
 	}
 	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
-		return r.pass(ctx, request.NamespacedName)
+		return r.syncTenant(ctx, request.NamespacedName)
 	})
 }
 
 // getOrForget reads a tenant. If it needs no sync now, its schedule is dropped and the result is nil.
-func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*v1alpha1.TenantCluster, error) {
+func (r *Reconciler) getOrForget(ctx context.Context, key client.ObjectKey) (*v1alpha1.TenantCluster, error) {
 	tc := &v1alpha1.TenantCluster{}
 	err := r.Client.Get(ctx, key, tc)
 	if err != nil || !isServing(tc) || !plan.Wanted(tc) && tc.Status.Workers == nil {
@@ -111,8 +111,8 @@ func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*v1alpha1.
 	return tc, nil
 }
 
-func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, steady bool, _ error) {
-	tc, err := r.find(ctx, key)
+func (r *Reconciler) syncTenant(ctx context.Context, key client.ObjectKey) (wait time.Duration, steady bool, _ error) {
+	tc, err := r.getOrForget(ctx, key)
 	if tc == nil {
 		return 0, false, err
 	}

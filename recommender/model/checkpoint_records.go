@@ -18,10 +18,10 @@ const (
 	varianceRecord = "/variance"
 	// startupRecord stores the float bits of Container.startupCPU in peak.
 	startupRecord = "/startup"
-	// sleptRecord is followed by a resource name, and stores its sleepTime in peak, oomPeak and windowEnd.
-	sleptRecord = "/slept/"
-	// sleepRecord occurs once for each recent period without pods, with its start in peak and its end in oomPeak.
-	sleepRecord = "/sleep"
+	// sleepTotalsPrefix is followed by a resource name, and stores its sleepTime in peak, oomPeak and windowEnd.
+	sleepTotalsPrefix = "/slept/"
+	// sleepPeriodRecord occurs once for each recent period without pods, with its start in peak and its end in oomPeak.
+	sleepPeriodRecord = "/sleep"
 )
 
 // replicasWithRecords returns the container's replicas, followed by the records above that are not empty.
@@ -41,11 +41,11 @@ func (c *Container) replicasWithRecords() []replica {
 	for r := range Resources {
 		slept := c.usage[r].slept
 		records = append(records, replica{
-			name: sleptRecord + r.String(), peak: int64(slept.beforeEnd), oomPeak: int64(slept.afterEnd), windowEnd: slept.since,
+			name: sleepTotalsPrefix + r.String(), peak: int64(slept.beforeEnd), oomPeak: int64(slept.afterEnd), windowEnd: slept.since,
 		})
 	}
 	for _, s := range c.sleeps {
-		records = append(records, replica{name: sleepRecord, peak: int64(s.from), oomPeak: int64(s.to)})
+		records = append(records, replica{name: sleepPeriodRecord, peak: int64(s.from), oomPeak: int64(s.to)})
 	}
 	return slices.Concat(c.replicas, slices.DeleteFunc(records, func(p replica) bool { return p == replica{name: p.name} }))
 }
@@ -81,11 +81,11 @@ func (r *reader) meanRecords(c *Container) {
 
 func (r *reader) sleepRecords(c *Container) {
 	for resource := range Resources {
-		record, _ := c.takeRecord(sleptRecord + resource.String())
+		record, _ := c.takeRecord(sleepTotalsPrefix + resource.String())
 		c.usage[resource].slept = sleepTime{beforeEnd: uint32(record.peak), afterEnd: uint32(record.oomPeak), since: record.windowEnd}
 	}
 	for range maxSleeps {
-		record, found := c.takeRecord(sleepRecord)
+		record, found := c.takeRecord(sleepPeriodRecord)
 		if !found {
 			return
 		}

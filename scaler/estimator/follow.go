@@ -11,7 +11,7 @@ import (
 // CPUFollowsLoad reports whether the CPU request tracks the daily load (follow.enabled). The request must be
 // quick and cheap to raise again, which requires usage metrics, in-place resizes and no CPU limit.
 func CPUFollowsLoad(o *model.Observed, p *model.Policy) bool {
-	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !packed(o, p, model.CPU)
+	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !isCPUOnPackedNode(o, p, model.CPU)
 }
 
 // followTarget is the target utilization in percent when a request that tracks the load is raised.

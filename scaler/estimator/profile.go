@@ -52,7 +52,7 @@ func scaleUpTarget(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 		return 0
 	case r == model.MemoryRequest: // rise by at least the tolerance, so that not every new peak causes a resize
 		return o.Size.With(r, max(target, minWorthwhile), 0).Requests.Memory
-	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > current: // Usage already exceeds the request.
+	case isInPlaceRequest(o, r) && !isCPUOnPackedNode(o, p, r) && peak(o.Pods, r) > current: // Usage already exceeds the request.
 		return max(target, minWorthwhile)
 	case target >= minWorthwhile, r == model.CPU && roundCPU(target) >= minWorthwhile:
 		return target
@@ -65,7 +65,7 @@ func profileScaleUp(o *model.Observed, p *model.Policy, r model.Resource, value 
 	switch {
 	case r == model.MemoryRequest:
 		finding = "recommends, for the usage that recurs or lasts,"
-	case packed(o, p, r): // The pods run on densely packed nodes, where a CPU request need not cover peaks.
+	case isCPUOnPackedNode(o, p, r): // The pods run on densely packed nodes, where a CPU request need not cover peaks.
 		source, finding = model.SourcePacking, "recommends, for a packed node,"
 	case RequestFollowsLoad(o, p, r): // The request tracks the daily load (follow.enabled).
 		finding = "expects the next hours to need"
@@ -109,7 +109,7 @@ func profileScaleDown(o *model.Observed, p *model.Policy, r model.Resource) mode
 		return abstain(r, "the current size is needed")
 	}
 	finding := "at most " + model.FormatAmount(r, idle.Highest) + " has been needed"
-	if packed(o, p, r) {
+	if isCPUOnPackedNode(o, p, r) {
 		finding += " on a packed node"
 	}
 	return model.Proposal{
@@ -133,7 +133,7 @@ func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, idle 
 	case r == model.Memory:
 		aboveRequest := o.Size.Amount(model.MemoryRequest) * model.HeadroomPercent / 100 // stay above the request
 		return max(idle.Highest, aboveRequest, smallestStableSize(o, p, r, p.Memory, p.MemoryTarget))
-	case packed(o, p, r):
+	case isCPUOnPackedNode(o, p, r):
 		return idle.Highest // the highest recommendation of the idle period
 	case r == model.MemoryRequest, CPUFollowsLoad(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(idle.Highest, peak(o.Pods, r)) // These requests may be used in full, so no headroom is added.

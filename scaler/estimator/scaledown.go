@@ -28,14 +28,14 @@ func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) Scal
 	switch {
 	case RequestFollowsLoad(o, p, r):
 		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, recommended
-	case p.Below == 0 && requestOnly(o, r): // Below is zero unless the user has set scaleDown.belowPercent.
+	case p.Below == 0 && isInPlaceRequest(o, r): // Below is zero unless the user has set scaleDown.belowPercent.
 		rule.Below, rule.Needs = 100-p.Tolerance, recommended
 		if r == model.CPU && p.CPUWindow > 0 { // the CPU recommendation is already stabilized
 			rule.Window = min(rule.Window, p.CPUWindow)
 		}
 	case p.Below == 0:
 		rule.Below = costlyBelowPercent
-	case r == model.MemoryRequest, packed(o, p, r):
+	case r == model.MemoryRequest, isCPUOnPackedNode(o, p, r):
 		rule.Needs = recommended
 	}
 	rule.Needs = max(rule.Needs, recommended)
@@ -49,7 +49,7 @@ const minHistoryForDailyPeaks = 3 * 24 * time.Hour
 func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	rec := o.Profile.Of(r)
 	switch {
-	case packed(o, p, r):
+	case isCPUOnPackedNode(o, p, r):
 		return packedCPU(rec)
 	case r == model.CPU && CPUFollowsLoad(o, p):
 		return forecastCPU(rec)
@@ -64,13 +64,13 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 }
 
 // isInPlaceRequest reports whether a resource is a request that can change without a new limit or replaced pods.
-func requestOnly(o *model.Observed, r model.Resource) bool {
+func isInPlaceRequest(o *model.Observed, r model.Resource) bool {
 	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
 }
 
 // isCPUOnPackedNode reports whether r is the CPU request of pods on densely packed nodes. A NodeGroup relieves such
 // nodes when they are overloaded, so the request need not cover the pod's peaks.
-func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
+func isCPUOnPackedNode(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
@@ -81,7 +81,7 @@ func RequestFollowsLoad(o *model.Observed, p *model.Policy, r model.Resource) bo
 
 // spikesAllowed reports whether CPU usage may exceed the request at times without preventing a scale-down.
 func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !CPUFollowsLoad(o, p) || packed(o, p, r)
+	return r == model.CPU && p.Below == 0 && isInPlaceRequest(o, r) && !CPUFollowsLoad(o, p) || isCPUOnPackedNode(o, p, r)
 }
 
 // recommendedIncrease returns the amount that the profile would raise a resource to, ignoring the tolerance.
@@ -89,7 +89,7 @@ func recommendedIncrease(o *model.Observed, p *model.Policy, r model.Resource) i
 	if r == model.MemoryRequest {
 		return neededMemory(o)
 	}
-	if packed(o, p, r) || RequestFollowsLoad(o, p, r) {
+	if isCPUOnPackedNode(o, p, r) || RequestFollowsLoad(o, p, r) {
 		return recommendedSize(o, p, r)
 	}
 	return o.Profile.Of(r).Target

@@ -18,7 +18,7 @@ var boostGuards = map[string]bool{
 }
 
 // boostExtension is how far a needed boost is extended at a time, so that it expires by itself if the scaler stops.
-const boostLease = 4 * time.Minute
+const boostExtension = 4 * time.Minute
 
 // NeedsBoosts reports whether a pod has or needs a boost. If so, the caller must load Pod.BoostRoom and the quotas.
 func NeedsBoosts(o *model.Observed, p *model.Policy) bool {
@@ -60,8 +60,8 @@ func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, maxC
 	if clearlyMore || 2*cpu <= b.CPU || b.Source != d.source && b.CPU > 0 {
 		b.CPU, b.Source, b.Reason = cpu, d.source, d.reason
 	}
-	if b.Until.Before(end.Add(boostLease / 2)) {
-		b.Until = end.Add(boostLease)
+	if b.Until.Before(end.Add(boostExtension / 2)) {
+		b.Until = end.Add(boostExtension)
 	}
 	return b
 }

@@ -45,7 +45,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 			break
 		}
 	}
-	b.finish()
+	b.summarizeDrafts()
 	return b.plan
 }
 
@@ -122,7 +122,7 @@ func (b *builder) superfluous(d *draft) bool {
 }
 
 // summarizeDrafts fills in the fields that depend on all drafts.
-func (b *builder) finish() {
+func (b *builder) summarizeDrafts() {
 	p := &b.plan
 	p.Smaller = b.scaleDownSummary() // Smaller is the status message about scale-downs.
 	if p.Held != nil {               // Held is the first verdict that blocked a draft, and Says its message.
@@ -139,14 +139,14 @@ func (b *builder) finish() {
 		p.Reason = "no resize is needed"
 		return
 	}
-	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && isNew(b.obs, p) // whether to write a record
+	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && needsRecord(b.obs, p) // whether to write a record
 }
 
 // blockIsRoutine reports whether the blocked change is not worth a record: a scale-down, or a non-urgent increase that
 // waits for the fleet's budget.
 func (b *builder) blockIsRoutine() bool {
 	d := b.blocked
-	return d.isScaleDown() || (d.onlyForMinReplicas() || d.raisesRequest()) && b.plan.Held.Guard == fleetBudgetGuard
+	return d.isScaleDown() || (d.onlyForMinReplicas() || d.isRoutineRequestIncrease()) && b.plan.Held.Guard == fleetBudgetGuard
 }
 
 // propose collects the proposals of all estimators, of a rollback, and of manual overrides.

@@ -12,10 +12,10 @@ import (
 const DownRecordInterval = 20 * time.Hour
 
 // transientGuards block only briefly, which is not worth a record.
-var transientGuards = map[string]bool{"cooldown": true, underWayGuard: true}
+var transientGuards = map[string]bool{"cooldown": true, inProgressGuard: true}
 
 // needsRecord reports whether a plan needs a ScalingRecord: it differs from the last record, or that record is old.
-func isNew(o *model.Observed, plan *model.Plan) bool {
+func needsRecord(o *model.Observed, plan *model.Plan) bool {
 	last, guard, to, interval := o.Last, "", plan.To, model.RecordInterval
 	switch plan.Decision {
 	case model.Hold: // a blocked change; Wants is the size that was asked for

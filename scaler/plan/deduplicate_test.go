@@ -29,7 +29,7 @@ func TestAlternatingDryRunsAreRecordedOnceAnHour(t *testing.T) {
 	} {
 		o.Now = start.Add(step.minute * time.Minute)
 		p := &model.Plan{Decision: model.Up, DryRun: true, From: o.Size, To: step.to}
-		if got := isNew(o, p); got != step.recorded {
+		if got := needsRecord(o, p); got != step.recorded {
 			t.Fatalf("minute %d: recorded is %t, want %t", step.minute, got, step.recorded)
 		}
 		if step.recorded {

@@ -34,7 +34,9 @@ type draft struct {
 
 // isUrgentOrPrecaution reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes.
 // Unlike an urgent draft, a precaution (see isPrecaution) leaves quota for rollouts and never sets Plan.Stalled.
-func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
+func (d *draft) isUrgentOrPrecaution() bool {
+	return d.urgent || d.decision == model.Up && isPrecaution(d.source)
+}
 
 // isPrecaution reports whether a source scales up before a shortage has been observed in the component itself.
 func isPrecaution(source string) bool {
@@ -42,7 +44,7 @@ func isPrecaution(source string) bool {
 }
 
 // isRoutineRequestIncrease reports a non-urgent increase of the memory request, or of CPU on a densely packed node.
-func (d *draft) raisesRequest() bool {
+func (d *draft) isRoutineRequestIncrease() bool {
 	return d.decision == model.Up && !d.urgent && (d.resource == model.MemoryRequest || d.source == model.SourcePacking)
 }
 

@@ -88,7 +88,7 @@ const toleranceGuard = "tolerance"
 // guardTolerance drops a change that is too small to be worth applying, unless it is urgent.
 func guardTolerance(d *draft) model.Verdict {
 	from := d.obs.Size.Amount(d.resource)
-	exempt := d.urgent || d.raisesRequest() || // the estimator has already applied the tolerance
+	exempt := d.urgent || d.isRoutineRequestIncrease() || // the estimator has already applied the tolerance
 		d.lowersRaisedCPU && d.value == roundUp(model.CPU, d.obs.Initial.Requests.CPU)
 	largeEnough := d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.policy.Tolerance
 	if exempt || largeEnough || d.decision == model.Restart {

@@ -10,7 +10,7 @@ import (
 // confident cause with a known effect decides; a replica is blocked by any cause. Memory is never blocked, because a
 // wrong diagnosis would end in an OOM kill.
 func guardCause(d *draft) model.Verdict {
-	if d.immediate() || d.decision != model.Up || d.resource == model.Memory || d.raisesRequest() || d.belowMinReplicas() {
+	if d.isUrgentOrPrecaution() || d.decision != model.Up || d.resource == model.Memory || d.isRoutineRequestIncrease() || d.belowMinReplicas() {
 		return passed
 	}
 	increase := "more CPU"

@@ -12,7 +12,7 @@ import (
 // guardCooldown blocks a proposed change (a draft) that comes too soon after the previous change or OOM kill.
 // In the Verdict, Held means blocked, Says is the message for users, and Until is when the block ends.
 func guardCooldown(d *draft) model.Verdict {
-	if d.immediate() {
+	if d.isUrgentOrPrecaution() {
 		return passed
 	}
 	if v := d.replicaCooldown(); v.Held {
@@ -46,7 +46,7 @@ func (d *draft) cooldownStart() time.Time {
 	case d.decision == model.Restart:
 		return latest(lastScaleUp, lastDecrease, d.obs.LastKill(), d.obs.Restarted)
 	case d.decision == model.Follow:
-		return latest(lastScaleUp, lastRevert, d.obs.LastKill(), d.lastFollow())
+		return latest(lastScaleUp, lastRevert, d.obs.LastKill(), d.lastLoadTrackingDecrease())
 	case d.decision == model.Down:
 		return latest(lastScaleUp, lastRevert, d.obs.LastKill())
 	case d.unrelatedToLastScaleUp():
@@ -67,7 +67,7 @@ func (d *draft) unrelatedToLastScaleUp() bool {
 }
 
 // lastLoadTrackingDecrease returns the last change's time if it lowered this request to match the daily load, or zero.
-func (d *draft) lastFollow() time.Time {
+func (d *draft) lastLoadTrackingDecrease() time.Time {
 	last := d.obs.LastChange()
 	if last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
 		return last.At
@@ -146,7 +146,7 @@ func latest(times ...time.Time) time.Time {
 }
 
 // guardRollbackWindow delays a scale-down until the previous one can no longer be rolled back (scaleDown.watch).
-func guardWatch(d *draft) model.Verdict {
+func guardRollbackWindow(d *draft) model.Verdict {
 	if !d.isScaleDown() {
 		return passed
 	}

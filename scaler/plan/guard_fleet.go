@@ -17,7 +17,7 @@ func guardFleetBudget(d *draft) model.Verdict {
 	if !d.urgent && d.decision == model.Up && d.onlyForMinReplicas() && replicaWaitReason != "" {
 		return block(replicaWaitReason)
 	}
-	if d.raisesRequest() && requestWaitReason != "" {
+	if d.isRoutineRequestIncrease() && requestWaitReason != "" {
 		return block(requestWaitReason)
 	}
 	if d.urgent || !d.replacesPods() {
@@ -47,10 +47,10 @@ func budgetExhausted(scope, field string, b fleet.Budget, until time.Time) model
 		scope, b.Count, model.ShortDuration(b.Within), field)}
 }
 
-const fleetDownsGuard = "fleet-downs"
+const scaleDownQueueGuard = "fleet-downs"
 
 // guardScaleDownQueue blocks a scale-down until the fleet-wide scale-down queue admits it; see package fleet.
-func guardFleetDowns(d *draft) model.Verdict {
+func guardScaleDownQueue(d *draft) model.Verdict {
 	queue := &d.obs.Turn // Open means admitted; otherwise Says is the reason for waiting.
 	switch {
 	case d.decision != model.Down || queue.Open && (!queue.DryRun || d.mode() == model.DryRun): // admitted for this mode
@@ -63,7 +63,7 @@ func guardFleetDowns(d *draft) model.Verdict {
 
 // noteQueued merges a scale-down that has passed all other guards into Plan.Lower, the target size that is queued.
 func (b *builder) noteQueued(d *draft, verdict *model.Verdict) {
-	if verdict.Guard != fleetDownsGuard || d.decision != model.Down {
+	if verdict.Guard != scaleDownQueueGuard || d.decision != model.Down {
 		return
 	}
 	if b.plan.Lower == (model.Size{}) {

@@ -14,7 +14,7 @@ import (
 // The memory limit of quorum members may still grow in place, because a second OOM kill would cost the quorum. Their
 // request is left unchanged then, so that the missing member is no harder to schedule.
 func guardHealth(d *draft) model.Verdict {
-	if d.immediate() || d.decision == model.Up && !d.obs.Quorum && d.resource != model.Replicas {
+	if d.isUrgentOrPrecaution() || d.decision == model.Up && !d.obs.Quorum && d.resource != model.Replicas {
 		return passed
 	}
 	why := d.unhealthyReason()

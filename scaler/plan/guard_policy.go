@@ -34,7 +34,7 @@ func guardFreeze(d *draft) model.Verdict {
 	freeze, invalidReason := d.obs.Freeze.Choices, d.obs.Freeze.Doubt // Choices is the freeze of routine changes.
 	memory := d.resource == model.Memory || d.resource == model.MemoryRequest
 	inPlace := memory && !d.obs.Replaced || d.resource == model.CPU && estimator.CPUFollowsLoad(d.obs, d.policy)
-	if d.immediate() || d.decision == model.Up && inPlace {
+	if d.isUrgentOrPrecaution() || d.decision == model.Up && inPlace {
 		freeze = d.obs.Freeze.Rescues // the freeze that also covers emergencies
 	}
 	switch {

@@ -7,12 +7,12 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-const underWayGuard = "under-way"
+const inProgressGuard = "under-way"
 
 // guardChangeInProgress waits until the previous resize or restart has reached all pods.
-func guardUnderWay(d *draft) (v model.Verdict) {
+func guardChangeInProgress(d *draft) (v model.Verdict) {
 	switch {
-	case d.immediate():
+	case d.isUrgentOrPrecaution():
 		return passed
 	case d.obs.Restarting:
 		return block("waiting for the rolling restart to finish")

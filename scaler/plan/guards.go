@@ -42,13 +42,13 @@ var guards = []guard{
 	{"step", unlessManual(guardStep)},
 	{BoundsGuard, unlessManual(guardBounds)},
 	{"health", guardHealth},
-	{underWayGuard, guardUnderWay},
-	{"watch", guardWatch},
+	{inProgressGuard, guardChangeInProgress},
+	{"watch", guardRollbackWindow},
 	{"maintenance", guardMaintenance},
 	{fleetBudgetGuard, guardFleetBudget},
 	{"node-capacity", guardNodeCapacity},
 	{admissionGuard, guardAdmission},
-	{fleetDownsGuard, guardFleetDowns},
+	{scaleDownQueueGuard, guardScaleDownQueue},
 }
 
 // runGuards runs the guards until one blocks the draft, and appends their verdicts.

@@ -131,7 +131,7 @@ func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cau
 	}
 	d.obs, d.policy, d.causes = o, p, causes
 	verdicts := d.runGuards(nil)
-	return verdicts[len(verdicts)-1].Guard == underWayGuard // The pending resize is what blocks the increase.
+	return verdicts[len(verdicts)-1].Guard == inProgressGuard // The pending resize is what blocks the increase.
 }
 
 // provisioningTimeout is how long a node autoscaler may take to add a node.

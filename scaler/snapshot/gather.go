@@ -201,7 +201,7 @@ func (g *Gatherer) gatherScaler(
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PropertiesOf(cs, c.Name).Container}
-		s.Components = append(s.Components, componentOf(h, cs, c, scalerNS.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
+		s.Components = append(s.Components, newComponent(h, cs, c, scalerNS.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
 		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), owner.initial[c.Name])
 	}
 	if g.Usage != nil && podNS.namespace != "" && len(histories) > 0 {

@@ -20,7 +20,7 @@ func TestRescueAfterTheEndIsNotBackdated(t *testing.T) {
 		Spec:   v1alpha1.ScalingRecordSpec{Component: "etcd", DecidedAt: metav1.NewMicroTime(end.Add(10 * time.Minute)), From: plan.SizeToAPI(was), To: plan.SizeToAPI(is)},
 		Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEffective},
 	}}, h)
-	got := componentOf(h, &v1alpha1.ClusterScaler{}, &v1alpha1.ScaledComponent{Name: "etcd", Size: plan.SizeToAPI(is)}, p.histories[historyKey{component: "etcd"}])
+	got := newComponent(h, &v1alpha1.ClusterScaler{}, &v1alpha1.ScaledComponent{Name: "etcd", Size: plan.SizeToAPI(is)}, p.histories[historyKey{component: "etcd"}])
 	if plan.SizeOf(got.Began) != was || len(got.Changes) > 0 {
 		t.Errorf("the week began with %+v and had %d changes; want %+v and none", plan.SizeOf(got.Began), len(got.Changes), was)
 	}

@@ -8,7 +8,7 @@ import (
 
 func TestPackingIsRecorded(t *testing.T) {
 	for _, packed := range []bool{false, true} {
-		c := componentOf(&Header{}, &v1alpha1.ClusterScaler{}, &v1alpha1.ScaledComponent{Name: "etcd", Packed: packed}, nil)
+		c := newComponent(&Header{}, &v1alpha1.ClusterScaler{}, &v1alpha1.ScaledComponent{Name: "etcd", Packed: packed}, nil)
 		if c.Packed != packed {
 			t.Errorf("packed is %t, want %t", c.Packed, packed)
 		}

@@ -28,7 +28,7 @@ type trial struct {
 	api      *agentapi.Client
 
 	rssMiB, rpoSeconds, sizeRatio               float64
-	writesWith, writesWithout                   []float64
+	putRatesWithAgent, putRatesWithoutAgent     []float64
 	restoreSeconds, seedSeconds, etcdutlSeconds []float64
 	mismatches                                  int
 }
@@ -155,16 +155,16 @@ func (t *trial) sampleRPO(ctx context.Context) (stop func()) {
 func (t *trial) measureThroughput(ctx context.Context) error {
 	for range t.options.rounds {
 		stop := t.sampleRPO(ctx)
-		withAgent, err := t.source.throughput(ctx, t.options.phase)
+		withAgent, err := t.source.throughput(ctx, t.options.writeDuration)
 		stop()
 		if err = errors.Join(err, t.stopBackup()); err != nil {
 			return err
 		}
-		withoutAgent, err := t.source.throughput(ctx, t.options.phase)
+		withoutAgent, err := t.source.throughput(ctx, t.options.writeDuration)
 		if err = errors.Join(err, t.startBackup(ctx)); err != nil {
 			return err
 		}
-		t.writesWith, t.writesWithout = append(t.writesWith, withAgent), append(t.writesWithout, withoutAgent)
+		t.putRatesWithAgent, t.putRatesWithoutAgent = append(t.putRatesWithAgent, withAgent), append(t.putRatesWithoutAgent, withoutAgent)
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (t *trial) measureThroughput(ctx context.Context) error {
 func (t *trial) writeDuringOutage(ctx context.Context) error {
 	t.s3.Freeze()
 	err := t.source.write(ctx, "/registry/pods", t.size<<18) // A quarter of t.size MiB, in bytes.
-	time.Sleep(t.options.phase)
+	time.Sleep(t.options.writeDuration)
 	t.s3.Thaw()
 	return errors.Join(err, t.catchUp(ctx))
 }
@@ -184,7 +184,7 @@ func (t *trial) snapshotUnderWrites(ctx context.Context) error {
 	if err := t.api.RequestSnapshot(ctx, "bench"); err != nil {
 		return err
 	}
-	if _, err := t.source.throughput(ctx, t.options.phase); err != nil {
+	if _, err := t.source.throughput(ctx, t.options.writeDuration); err != nil {
 		return err
 	}
 	return errors.Join(
@@ -202,7 +202,7 @@ func agentRows(trials []*trial) []bench.Row {
 		memory = append(memory, bench.AtMost(fmt.Sprintf("agent_rss_mib_at_%d_mib", t.size), "MiB", t.rssMiB, 128,
 			"peak RSS of the backup agent over snapshots, write load and a bucket outage"))
 	}
-	withAgent, withoutAgent := bench.Median(last.writesWith), bench.Median(last.writesWithout)
+	withAgent, withoutAgent := bench.Median(last.putRatesWithAgent), bench.Median(last.putRatesWithoutAgent)
 	throughput := bench.AtLeast("backup_write_throughput_ratio", "ratio", withAgent/withoutAgent, 0.9, fmt.Sprintf(
 		"%.0f puts/s with the agent and %.0f without; %d writers, and all processes share the machine", withAgent, withoutAgent, writers))
 	ours, seed, etcdutl := bench.Median(last.restoreSeconds), bench.Median(last.seedSeconds), bench.Median(last.etcdutlSeconds)

@@ -53,7 +53,7 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 	if err != nil {
 		return nil, err
 	}
-	p99Baseline, err := t.source.writeSteadily(ctx, podKey, waitFor(ctx, min(time.Since(start), time.Minute)))
+	p99Baseline, err := t.source.writeSteadily(ctx, podKey, sleepFunc(ctx, min(time.Since(start), time.Minute)))
 	rows = append(rows, bench.AtMost("agent_rss_mib_while_verifying", "MiB", t.rssMiB, 128,
 		"peak RSS, with mapped file pages, while a scheduled snapshot is compared with the replayed chain"))
 	return append(rows, bench.AtMost("backup_write_p99_ratio", "ratio", p99WithAgent/p99Baseline, 2, fmt.Sprintf("%d MiB, 100 puts/s: "+
@@ -64,7 +64,7 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 // fullCycle lets the agent take a snapshot, stops it so that it falls behind, and restarts it. The agent then catches
 // up, and takes another snapshot that it verifies against the first one and its deltas.
 func (t *trial) fullCycle(ctx context.Context) error {
-	if err := errors.Join(t.startBackup(ctx), t.stopBackup(), waitFor(ctx, 4*t.options.phase)()); err != nil {
+	if err := errors.Join(t.startBackup(ctx), t.stopBackup(), sleepFunc(ctx, 4*t.options.writeDuration)()); err != nil {
 		return err
 	}
 	restart := time.Now()
@@ -116,9 +116,9 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 	}
 	var putTimes []time.Time
 	_, err = t.source.writeSteadily(ctx, podKey, func() error {
-		err := waitFor(ctx, 2*deltaInterval)()
+		err := sleepFunc(ctx, 2*deltaInterval)()
 		puts.take()
-		err = errors.Join(err, waitFor(ctx, time.Minute)())
+		err = errors.Join(err, sleepFunc(ctx, time.Minute)())
 		putTimes = puts.take()
 		return err
 	})
@@ -127,7 +127,7 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 	}
 	puts.take()
 	window := idleInterval + 2*deltaInterval
-	_, err = t.source.writeSteadily(ctx, "/registry/leases/kube-node-lease/steady", waitFor(ctx, window))
+	_, err = t.source.writeSteadily(ctx, "/registry/leases/kube-node-lease/steady", sleepFunc(ctx, window))
 	return []bench.Row{
 		bench.AtMost("idle_puts_per_minute", "requests", float64(len(puts.take()))/window.Minutes(), 1,
 			"PUTs to the bucket while only a Lease changes"),
@@ -136,7 +136,7 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 	}, err
 }
 
-func waitFor(ctx context.Context, duration time.Duration) func() error {
+func sleepFunc(ctx context.Context, duration time.Duration) func() error {
 	return func() error {
 		_ = sleep.For(ctx, duration)
 		return ctx.Err()
@@ -154,7 +154,7 @@ func (m *member) writeSteadily(ctx context.Context, key string, during func() er
 	)
 	write := func() {
 		start := time.Now()
-		_, err := m.client.Put(ctx, key, value(smallBytes))
+		_, err := m.client.Put(ctx, key, compressibleValue(smallBytes))
 		mu.Lock()
 		defer mu.Unlock()
 		latencies, writeErr = append(latencies, time.Since(start).Seconds()), cmp.Or(writeErr, err)

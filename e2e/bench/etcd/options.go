@@ -13,9 +13,9 @@ type options struct {
 	// sizes are in MiB. The last one provides the restore ratio.
 	sizes []int
 	// latencySize is the size in MiB at which the latency of writes is measured.
-	latencySize int
-	phase       time.Duration
-	rounds      int
+	latencySize   int
+	writeDuration time.Duration
+	rounds        int
 	// backupDir holds the bucket and the scratch space of the backup agent.
 	backupDir string
 	out       string
@@ -29,8 +29,8 @@ func parseFlags() (o options, err error) {
 	flag.StringVar(&o.backupDir, "backup-dir", "", "folder for the bucket and the agent's scratch space; by default on etcd's disk")
 	flag.StringVar(&o.out, "out", "../bench", "folder for etcd.json")
 	flag.Parse()
-	o.phase = time.Duration(*seconds) * time.Second
-	if o.phase <= 0 || o.rounds < 1 {
+	o.writeDuration = time.Duration(*seconds) * time.Second
+	if o.writeDuration <= 0 || o.rounds < 1 {
 		return o, errors.New("-seconds and -rounds must be positive")
 	}
 	o.sizes, err = bench.ParseSizes(*sizes, 1, quotaMiB)

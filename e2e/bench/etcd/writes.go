@@ -21,7 +21,7 @@ const (
 )
 
 // compressibleValue returns data that compresses to about a quarter, like Kubernetes objects. A third of it is random.
-func value(size int) string {
+func compressibleValue(size int) string {
 	var b strings.Builder
 	for b.Len() < size {
 		b.WriteString(`"metadata":{"labels":{"app.kubernetes.io/name":"` + rand.Text() + `"}},`)
@@ -38,7 +38,7 @@ func (m *member) write(ctx context.Context, prefix string, bytes int) error {
 		group.Go(func() error {
 			var puts []clientv3.Op
 			for i := range perTransaction {
-				puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s/%d/%d", prefix, batch, i), value(objectBytes)))
+				puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s/%d/%d", prefix, batch, i), compressibleValue(objectBytes)))
 			}
 			_, err := m.client.Txn(ctx).Then(puts...).Commit()
 			return err
@@ -57,7 +57,7 @@ func (m *member) throughput(ctx context.Context, duration time.Duration) (float6
 		group.Go(func() error {
 			for time.Since(start) < duration {
 				key := fmt.Sprint("/registry/configmaps/default/", count.Add(1)%1000)
-				if _, err := m.client.Put(ctx, key, value(smallBytes)); err != nil {
+				if _, err := m.client.Put(ctx, key, compressibleValue(smallBytes)); err != nil {
 					return err
 				}
 			}

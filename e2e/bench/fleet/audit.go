@@ -42,7 +42,7 @@ func (p *metaCluster) requests() (all []request, err error) {
 // verbAndResource returns the verb and resource, such as "list pods".
 func (r *request) verbAndResource() string {
 	what := r.Verb + " " + r.ObjectRef.Resource
-	if r.ObjectRef.APIGroup == usageGroup { // The metrics API also has a resource named "pods".
+	if r.ObjectRef.APIGroup == metricsAPIGroup { // The metrics API also has a resource named "pods".
 		what += "." + r.ObjectRef.APIGroup
 	}
 	if r.ObjectRef.Subresource != "" {
@@ -71,7 +71,7 @@ func countUnpaginatedLists(all []request) (lists map[string]int, metricsAPILists
 		if r.Verb != "list" {
 			continue
 		}
-		if r.ObjectRef.APIGroup == usageGroup {
+		if r.ObjectRef.APIGroup == metricsAPIGroup {
 			metricsAPILists++
 			continue
 		}
@@ -87,4 +87,4 @@ func countUnpaginatedLists(all []request) (lists map[string]int, metricsAPILists
 	return lists, metricsAPILists
 }
 
-const usageGroup = "metrics.k8s.io"
+const metricsAPIGroup = "metrics.k8s.io"

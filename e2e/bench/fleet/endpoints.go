@@ -56,7 +56,7 @@ const (
 // the ports are fixed.
 func (p *metaCluster) serveTenants(ctx context.Context) (endpoints, error) {
 	access := endpoints{PodIP: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
-	s, err := p.recordMetrics(ctx)
+	s, err := p.captureMetrics(ctx)
 	if err != nil {
 		return access, err
 	}
@@ -70,7 +70,7 @@ func (p *metaCluster) serveTenants(ctx context.Context) (endpoints, error) {
 }
 
 // captureMetrics scrapes the benchmark's control plane once, to replay the responses as those of every tenant.
-func (p *metaCluster) recordMetrics(ctx context.Context) (*componentMetrics, error) {
+func (p *metaCluster) captureMetrics(ctx context.Context) (*componentMetrics, error) {
 	ca, err := pki.NewAuthority("tenants", time.Now(), 24*time.Hour)
 	if err != nil {
 		return nil, err

@@ -35,12 +35,12 @@ type killTracker struct {
 
 // simulateOOMKills OOM-kills different tenants at random times, while a policy change every sweepTime makes the
 // scaler reconcile all tenants (a sweep). It returns the seconds from each kill until the new size was written.
-func (r *run) kills(ctx context.Context, count int, sweepTime time.Duration) ([]float64, error) {
+func (r *run) simulateOOMKills(ctx context.Context, count int, sweepTime time.Duration) ([]float64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	tracker := &killTracker{killed: map[string]time.Time{}, log: io.Discard}
-	if r.opts.keep != "" {
-		log, err := os.Create(filepath.Join(r.opts.keep, fmt.Sprintf("kills-%d.log", r.tenants)))
+	if r.opts.debugDir != "" {
+		log, err := os.Create(filepath.Join(r.opts.debugDir, fmt.Sprintf("kills-%d.log", r.tenants)))
 		if err != nil {
 			return nil, err
 		}
@@ -116,10 +116,10 @@ func (k *killTracker) watch(ctx context.Context, p *metaCluster) error {
 	}
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantClusterList"))
-	if err := p.List(ctx, list, client.InNamespace(fleet), client.Limit(1)); err != nil {
+	if err := p.List(ctx, list, client.InNamespace(fleetNamespace), client.Limit(1)); err != nil {
 		return err
 	}
-	w, err := watcher.Watch(ctx, list, client.InNamespace(fleet), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.ResourceVersion}})
+	w, err := watcher.Watch(ctx, list, client.InNamespace(fleetNamespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.ResourceVersion}})
 	if err != nil {
 		return err
 	}

@@ -33,11 +33,11 @@ type storedObject struct {
 // load fills the API server with tenants and the nodes that they run on.
 func (p *metaCluster) load(ctx context.Context, tenants, records int, o endpoints) error {
 	start := time.Now()
-	if err := p.CreateManifests(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+fleet+"}"); err != nil {
+	if err := p.CreateManifests(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+fleetNamespace+"}"); err != nil {
 		return err
 	}
 	for i := range (tenants + tenantsPerNode - 1) / tenantsPerNode {
-		if err := p.node(ctx, nodeOf(i)); err != nil {
+		if err := p.createNode(ctx, nodeOf(i)); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (p *metaCluster) load(ctx context.Context, tenants, records int, o endpoint
 	return nil
 }
 
-func (p *metaCluster) node(ctx context.Context, name string) error {
+func (p *metaCluster) createNode(ctx context.Context, name string) error {
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	if err := p.Create(ctx, node); err != nil {
 		return err

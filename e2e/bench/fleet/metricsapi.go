@@ -57,10 +57,10 @@ func appendPodMetrics(into []byte, i int, c *tenantComponent) []byte {
 		`"metapilot.io/component":"%s","metapilot.io/fleet":"fleet","metapilot.io/tenant":"%s","pod-template-hash":"6f7d9c5b8d"}},"timestamp":"%s","window":"15.021s",`+
 		`"containers":[{"name":"%s","usage":{"cpu":"%dn","memory":"%dKi"}}]}`,
 		c.Pod, namespaceOf(i), time.Now().UTC().Format(time.RFC3339), nameOf(i), c.Name, c.Name, nameOf(i), at.UTC().Format(time.RFC3339), c.Name,
-		int64(noise*used(c, "cpu")*1e9), int64(noise*used(c, "memory")/1024))
+		int64(noise*baseUsage(c, "cpu")*1e9), int64(noise*baseUsage(c, "memory")/1024))
 }
 
-func used(c *tenantComponent, resourceName string) float64 {
+func baseUsage(c *tenantComponent, resourceName string) float64 {
 	q := resource.MustParse(c.Uses[resourceName])
 	return q.AsApproximateFloat64()
 }

@@ -82,7 +82,7 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f s
 	}
 	defer func() { warn(r.scaler.Terminate(30 * time.Second)) }()
 	for _, step := range []func(context.Context) error{
-		r.startNeighbours, r.startProfileWriter, r.awaitFirstSweep, r.awaitProbes, r.sweep, r.measureIdle, r.measureKills, r.countLists,
+		r.startNeighbours, r.startProfileWriter, r.awaitFirstSweep, r.awaitProbes, r.measureSweeps, r.measureIdle, r.measureKills, r.countLists,
 	} {
 		if err := step(ctx); err != nil {
 			return f, err
@@ -93,9 +93,9 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f s
 
 // startProfileWriter keeps the profiles fresh, because a stale one blocks scale-down.
 func (r *run) startProfileWriter(ctx context.Context) error {
-	if r.opts.profiles > 0 {
+	if r.opts.profileWriteInterval > 0 {
 		go func() {
-			if err := r.writeProfiles(ctx, r.tenants, max(r.opts.profiles, profilesPerTenant*time.Duration(r.tenants)*time.Second/profileWritesPerSecond)); err != nil {
+			if err := r.writeProfiles(ctx, r.tenants, max(r.opts.profileWriteInterval, profilesPerTenant*time.Duration(r.tenants)*time.Second/profileWritesPerSecond)); err != nil {
 				panic(err) // The results would be invalid.
 			}
 		}()
@@ -159,7 +159,7 @@ func (r *run) awaitSweep(ctx context.Context, before float64) (time.Time, error)
 }
 
 // measureSweeps measures the time from a policy change until every tenant is reconciled.
-func (r *run) sweep(ctx context.Context) error {
+func (r *run) measureSweeps(ctx context.Context) error {
 	for i := range sweepCount {
 		before, _, err := r.scaler.reconciles(ctx)
 		if err != nil {
@@ -199,7 +199,7 @@ func (r *run) measureIdle(ctx context.Context) error {
 		return err
 	}
 	current := before
-	for until := before.At.Add(r.opts.rest); current.At.Before(until); {
+	for until := before.At.Add(r.opts.idleDuration); current.At.Before(until); {
 		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
@@ -228,22 +228,22 @@ func (r *run) measureIdle(ctx context.Context) error {
 	}
 	fmt.Printf("%d tenants: idle at %.0f MiB (peak %.0f), %.3f cores, %.0f scrapes, requests per second: %v\n",
 		r.tenants, r.result.rss, current.PeakMiB, r.result.cores, r.result.scrapes, r.result.idleRequests)
-	if r.opts.keep != "" {
-		return process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/rest-%d", r.opts.keep, r.tenants))
+	if r.opts.debugDir != "" {
+		return process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/rest-%d", r.opts.debugDir, r.tenants))
 	}
 	return nil
 }
 
 func (r *run) measureKills(ctx context.Context) (err error) {
 	sweep := time.Duration(bench.Median(r.result.sweeps) * float64(time.Second))
-	if r.opts.keep != "" {
+	if r.opts.debugDir != "" {
 		go func() {
-			if err := process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/kills-%d", r.opts.keep, r.tenants)); err != nil {
+			if err := process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/kills-%d", r.opts.debugDir, r.tenants)); err != nil {
 				fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: profiling during the kills: %v\n", r.tenants, err)
 			}
 		}()
 	}
-	r.result.oomLatencies, err = r.kills(ctx, r.opts.kills, sweep)
+	r.result.oomLatencies, err = r.simulateOOMKills(ctx, r.opts.kills, sweep)
 	if err == nil {
 		fmt.Printf("%d tenants: %d kills, sizes written after %.2f s (median), %.2f s (p99)\n",
 			r.tenants, len(r.result.oomLatencies), bench.Median(r.result.oomLatencies), bench.Percentile(r.result.oomLatencies, 99))

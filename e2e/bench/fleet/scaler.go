@@ -39,7 +39,7 @@ func (r *run) startScaler(binary string) (*scaler, error) {
 		"KUBE_FEATURE_WatchListClient=false",                          // Without a watch cache, streaming a list takes minutes.
 		fmt.Sprintf("GOMEMLIMIT=%d", units.GoMemLimit(maxRSSMiB*mib)), // In a pod, it is derived from the cgroup.
 	}
-	s.Process, err = process.Start(cmd, filepath.Join(cmp.Or(r.opts.keep, r.Dir), fmt.Sprintf("cluster-scaler-%d.log", r.tenants)))
+	s.Process, err = process.Start(cmd, filepath.Join(cmp.Or(r.opts.debugDir, r.Dir), fmt.Sprintf("cluster-scaler-%d.log", r.tenants)))
 	return s, err
 }
 

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	fleet      = "fleet" // namespace of all TenantClusters and ClusterScalers
-	maxTenants = 99_999  // so that every tenant's name has five digits
+	fleetNamespace = "fleet" // namespace of all TenantClusters and ClusterScalers
+	maxTenants     = 99_999  // so that every tenant's name has five digits
 )
 
 // Names have a fixed length, so that a tenant can be copied by replacing them in the bytes that etcd stores.
@@ -65,7 +65,7 @@ func lastWeek(now time.Time) string { return now.Add(-7 * 24 * time.Hour).UTC().
 
 func firstTenantData(now time.Time, records int, o endpoints) templateData {
 	return templateData{
-		Fleet: fleet, Name: nameOf(0), Namespace: namespaceOf(0), Node: nodeOf(0),
+		Fleet: fleetNamespace, Name: nameOf(0), Namespace: namespaceOf(0), Node: nodeOf(0),
 		Now: now.UTC().Format(time.RFC3339), LastWeek: lastWeek(now), LastWeekMicro: strings.Replace(lastWeek(now), "Z", ".000000Z", 1),
 		Components:        components,
 		TenantConditions:  []string{"Ready", "EtcdReady", "APIServerReady", "ControllerManagerReady", "SchedulerReady", "CertificatesReady"},

@@ -12,7 +12,7 @@ import (
 
 // componentWeights are the relative series counts of kube-apiserver, kube-state-metrics, etcd, kube-controller-manager
 // and kube-scheduler.
-var components = [...]float64{15, 10, 3, 2, 1.3}
+var componentWeights = [...]float64{15, 10, 3, 2, 1.3}
 
 // randomTargets returns a scrape target for each component of each tenant. Their log-normal sizes add up to series.
 func randomTargets(seed uint64, tenants int, series float64) []assign.Target {
@@ -21,7 +21,7 @@ func randomTargets(seed uint64, tenants int, series float64) []assign.Target {
 	sum := 0.0
 	for tenant := range tenants {
 		tenantSize := math.Exp(0.7 * r.NormFloat64())
-		for _, weight := range components {
+		for _, weight := range componentWeights {
 			load := tenantSize * weight * math.Exp(0.3*r.NormFloat64())
 			sum += load
 			all = append(all, assign.Target{Key: uint64(len(all)), Load: assign.Load{Series: load}, Interval: 15 * time.Second, Tenant: strconv.Itoa(tenant)})
@@ -36,7 +36,7 @@ func randomTargets(seed uint64, tenants int, series float64) []assign.Target {
 }
 
 // plannerInput returns the planner's input for equal shards. before has the current shard of each target, or is nil.
-func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
+func plannerInput(targets []assign.Target, before []int, shards int) *assign.Fleet {
 	f := &assign.Fleet{Now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), Targets: append([]assign.Target(nil), targets...)}
 	for i := range f.Targets {
 		f.Targets[i].On = assign.None // On is the target's current shard.

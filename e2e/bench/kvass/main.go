@@ -34,7 +34,7 @@ func run(out, bin, parts string, seed uint64) error {
 		var rows []bench.Row
 		switch part {
 		case "placement":
-			rows, err = placement(out, seed)
+			rows, err = comparePlacement(out, seed)
 		case "series":
 			rows, err = tenantSeries(filepath.Join(bin, "assets"))
 		case "tenants":

@@ -12,7 +12,7 @@ import (
 // drawLoads plots the load of every shard, fullest first, with one line for each placement strategy.
 func drawLoads(folder string, loads [len(strategies)][]float64) error {
 	panel := chart.Panel{
-		Title: fmt.Sprintf("%d targets on %d shards", tenants*len(components), comparedShards),
+		Title: fmt.Sprintf("%d targets on %d shards", tenants*len(componentWeights), comparedShards),
 		X:     chart.Axis{Label: "shards, fullest first"},
 		Y:     chart.Axis{Label: "series / capacity"},
 	}

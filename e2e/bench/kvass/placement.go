@@ -19,7 +19,7 @@ const (
 )
 
 // comparePlacement compares how kvass's planner and other strategies assign scrape targets to Prometheus shards.
-func placement(out string, seed uint64) ([]bench.Row, error) {
+func comparePlacement(out string, seed uint64) ([]bench.Row, error) {
 	full, churn := planTimes(seed)
 	targets := randomTargets(seed, tenants, totalSeries)
 	extraShards, maxOverMean, movedOnScaleOut, loads := results{}, results{}, results{}, [len(strategies)][]float64{}
@@ -56,7 +56,7 @@ func (r results) row(metric, unit string, limit float64, how string) bench.Row {
 // planTimes returns the milliseconds for a first plan, and for one with 1% new targets.
 func planTimes(seed uint64) (full, churn float64) {
 	const tenants, shards, utilization = 20_000, 200, 0.75
-	f := fleetOf(randomTargets(seed, tenants, utilization*shards*seriesPerShard), nil, shards)
+	f := plannerInput(randomTargets(seed, tenants, utilization*shards*seriesPerShard), nil, shards)
 	var plan assign.Plan
 	policy := assign.Defaults()
 	decide := func() { plan = assign.Decide(f, &policy) }

@@ -52,7 +52,7 @@ func placeWithPlanner(targets []assign.Target, before []int, shards int) []int {
 // converge runs the planner every ten virtual seconds, as the coordinator does, until nothing has changed for five
 // minutes. It returns the shard of each target, and the number of shards.
 func converge(targets []assign.Target, before []int, shards int, p assign.Policy) (shardOf []int, n int) {
-	f := fleetOf(targets, before, shards)
+	f := plannerInput(targets, before, shards)
 	for unchangedRuns := 0; unchangedRuns < 30; unchangedRuns++ {
 		plan := assign.Decide(f, &p)
 		for _, m := range plan.Moves {

@@ -38,9 +38,9 @@ type installation struct {
 
 // fleetCost is the resource usage of an installation with one fleet size.
 type fleetCost struct {
-	started, final        map[string]process.Usage
-	files, watches        float64
-	idleCores, addSeconds float64
+	started, final                    map[string]process.Usage
+	files, watches                    float64
+	idleCores, cpuSecondsPerNewTenant float64
 }
 
 func (c fleetCost) shardMiB() float64 {
@@ -64,7 +64,7 @@ func tenantCosts(kvass string) ([]bench.Row, error) {
 	}
 	const base = "1,000 tenants"
 	return []bench.Row{
-		bench.AtMost("add_tenant_cpu_seconds_10k", "s", large.addSeconds, 1,
+		bench.AtMost("add_tenant_cpu_seconds_10k", "s", large.cpuSecondsPerNewTenant, 1,
 			"kvass tenants, coordinator, sidecar and Prometheus: a minute with 5 new tenants minus one with none, divided by 5"),
 		bench.AtMost("shard_overhead_ratio_10x", "", large.shardMiB()/small.shardMiB(), 1.2, "shard_mib_10k over its baseline"),
 		bench.AtMost("coordinator_mib_10k", "MiB", large.final["coordinator"].PeakMiB, 1024,
@@ -175,7 +175,7 @@ func (in *installation) measureGrowth(cost *fleetCost) error {
 		idleCPU := idle[name].CPUSeconds - cost.started[name].CPUSeconds
 		cpuPerTenant := (after.CPUSeconds - idle[name].CPUSeconds - idleCPU) / addedTenants
 		fmt.Printf("%s: %.2f CPU s a minute at rest, %.2f for a new tenant, peak %.0f MiB\n", name, idleCPU, cpuPerTenant, after.PeakMiB)
-		cost.addSeconds += cpuPerTenant
+		cost.cpuSecondsPerNewTenant += cpuPerTenant
 	}
 	cost.idleCores = (idle["coordinator"].CPUSeconds - cost.started["coordinator"].CPUSeconds) / window.Seconds()
 	if added := in.shardFiles() - files; added != addedTenants {

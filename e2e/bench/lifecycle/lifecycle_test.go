@@ -63,7 +63,7 @@ func createAndWake(s *scenario.Scenario) (tc *hosted.Tenant, rows []bench.Row) {
 		start := time.Now()
 		tc = hosted.New(s, fmt.Sprint("idle-", i), joined.Spec+spec)
 		creations = append(creations, time.Since(start).Seconds())
-		tc.Remember("data")
+		tc.CreateMarker("data")
 		s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":{"hibernate":true}}`)
 		await(tc, "{.status.hibernation.phase}", "Hibernated")
 		start = time.Now()
@@ -71,7 +71,7 @@ func createAndWake(s *scenario.Scenario) (tc *hosted.Tenant, rows []bench.Row) {
 		await(tc, `{.status.conditions[?(@.type=="Available")].status} `+
 			`{.status.conditions[?(@.type=="ControlPlaneComponentsHealthy")].status}`, "True True")
 		wakes = append(wakes, time.Since(start).Seconds())
-		tc.MustRemember("data")
+		tc.AwaitMarker("data")
 	}
 	create, wake := bench.Median(creations), bench.Median(wakes)
 	how := fmt.Sprintf("median of %d, until the API and both controllers work", wakeRuns)
@@ -82,7 +82,7 @@ func createAndWake(s *scenario.Scenario) (tc *hosted.Tenant, rows []bench.Row) {
 }
 
 func await(tc *hosted.Tenant, jsonpath, want string) {
-	tc.Eventually(jsonpath+" is "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(jsonpath+" is "+want, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		got, err := tc.Field(ctx, jsonpath)
 		return got == want, fmt.Sprint(got, err)
 	})

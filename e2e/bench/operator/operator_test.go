@@ -32,7 +32,7 @@ func TestTenantIndex(t *testing.T) {
 
 func TestScalingRows(t *testing.T) {
 	at := func(tenants int, rssMiB, millicores float64) result {
-		return result{tenants: tenants, rest: idleResult{programs: map[string]footprint{operatorName: {rss: rssMiB * mib, millicores: millicores}}}}
+		return result{tenants: tenants, idle: idleResult{programs: map[string]footprint{operatorName: {rss: rssMiB * mib, millicores: millicores}}}}
 	}
 	got := scalingRows(at(100, 50, 20), at(300, 75, 40))
 	if kib, ratio := *got[0].Ours, *got[1].Ours; kib != 128 || ratio != 5.5 {

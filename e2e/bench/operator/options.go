@@ -19,7 +19,7 @@ const (
 
 type options struct {
 	sizes                         []int // ascending
-	settle, rest, stall           time.Duration
+	settle, idleWindow, stall     time.Duration
 	binaries, profiles, logs, out string
 	snapshots                     string
 	incidents                     bool
@@ -29,7 +29,7 @@ type options struct {
 func parseOptions() (o options, err error) {
 	sizes := flag.String("sizes", "200,2000", "Numbers of tenants. Each is a run with a new meta cluster.")
 	flag.DurationVar(&o.settle, "settle", 30*time.Second, "Pause between the set-up and the measurement at rest.")
-	flag.DurationVar(&o.rest, "rest", 5*time.Minute, "Length of the measurement at rest. The default is one inspection interval.")
+	flag.DurationVar(&o.idleWindow, "rest", 5*time.Minute, "Length of the measurement at rest. The default is one inspection interval.")
 	flag.DurationVar(&o.stall, "stall-timeout", 6*time.Minute, "The run fails if the set-up makes no progress for this long.")
 	flag.BoolVar(&o.incidents, "incidents", true, "Measure the reactions to memory pressure, an outage and OOM kills.")
 	flag.StringVar(&o.binaries, "binaries", "",
@@ -41,8 +41,8 @@ func parseOptions() (o options, err error) {
 	flag.StringVar(&o.out, "out", "../bench", "Folder for operator.json.")
 	flag.Parse()
 	o.workDir = os.Getenv(workDirVariable)
-	if o.rest < time.Second {
-		return o, fmt.Errorf("invalid -rest %s: must be at least 1s", o.rest)
+	if o.idleWindow < time.Second {
+		return o, fmt.Errorf("invalid -rest %s: must be at least 1s", o.idleWindow)
 	}
 	o.sizes, err = bench.ParseSizes(*sizes, minTenants, maxTenants)
 	slices.Sort(o.sizes)

@@ -31,7 +31,7 @@ type footprint struct {
 
 // measureIdle measures the programs while all tenants are Ready and nothing changes.
 func (r *benchRun) measureIdle(ctx context.Context) (idleResult, error) {
-	log.Printf("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.rest)
+	log.Printf("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.idleWindow)
 	measured := idleResult{programs: map[string]footprint{}}
 	if err := sleep.For(ctx, r.settle); err != nil {
 		return measured, err
@@ -40,7 +40,7 @@ func (r *benchRun) measureIdle(ctx context.Context) (idleResult, error) {
 	before, beforeErr := machineCPUSeconds()
 	footprints := make([]footprint, len(r.programs))
 	err := r.eachProgram(func(i int, p *program) (err error) {
-		footprints[i], err = observe(ctx, p, r.rest)
+		footprints[i], err = observe(ctx, p, r.idleWindow)
 		return err
 	})
 	after, afterErr := machineCPUSeconds()

@@ -33,7 +33,7 @@ func scalingRows(small, large result) []bench.Row {
 		}
 	}
 	between := fmt.Sprintf("from %d to %d simulated tenants", small.tenants, large.tenants)
-	from, to := small.rest.programs[operatorName], large.rest.programs[operatorName]
+	from, to := small.idle.programs[operatorName], large.idle.programs[operatorName]
 	atTenTimes := from.millicores + (to.millicores-from.millicores)/added*float64(9*small.tenants)
 	all := []bench.Row{
 		bench.AtMost("kib_per_tenant", "KiB", (to.rss-from.rss)/1024/added, 150, "slope of the operator's RSS "+between),
@@ -41,7 +41,7 @@ func scalingRows(small, large result) []bench.Row {
 			"the operator's CPU at rest at ten times the smallest size, on the line "+between),
 	}
 	for _, name := range programNames {
-		from, to := small.rest.programs[name], large.rest.programs[name]
+		from, to := small.idle.programs[name], large.idle.programs[name]
 		all = append(all,
 			bench.Plain(metricName(name, "rss_kib_per_tenant"), "KiB", (to.rss-from.rss)/1024/added, between),
 			bench.Plain(metricName(name, "live_heap_kib_per_tenant"), "KiB", (to.liveHeap-from.liveHeap)/1024/added, between))
@@ -52,9 +52,9 @@ func scalingRows(small, large result) []bench.Row {
 func aimRows(r result) []bench.Row {
 	fleet := fmt.Sprintf("%d simulated tenants", r.tenants)
 	return []bench.Row{
-		bench.AtMost("idle_reconciles_per_minute", "1/min", r.rest.programs[operatorName].totalReconcilesPerMinute(), 0,
+		bench.AtMost("idle_reconciles_per_minute", "1/min", r.idle.programs[operatorName].totalReconcilesPerMinute(), 0,
 			"all controllers of the operator; "+fleet),
-		bench.AtMost("scaler_idle_reconciles_per_minute", "1/min", r.rest.programs[scalerName].totalReconcilesPerMinute(), 0,
+		bench.AtMost("scaler_idle_reconciles_per_minute", "1/min", r.idle.programs[scalerName].totalReconcilesPerMinute(), 0,
 			"all controllers of the cluster-scaler; "+fleet),
 		r.oom.row("oom_to_resize_p99_seconds_degraded", 2, fleet+", a third unreachable"),
 		r.outage.row("outage_to_not_ready_p99_seconds", 60, fleet+", a third unreachable at once"),
@@ -80,14 +80,14 @@ func detailRows(r result) []bench.Row {
 	}
 	all := []bench.Row{
 		bench.Plain("setup_seconds", "s", r.setup.Seconds(), setup),
-		bench.Plain("machine_millicores", "m", r.rest.machineMillicores, "all processes at rest; near the machine's capacity, other rows suffer"),
+		bench.Plain("machine_millicores", "m", r.idle.machineMillicores, "all processes at rest; near the machine's capacity, other rows suffer"),
 	}
 	for _, row := range aimRows(r) {
 		row.Aim, row.Holds = "-", nil
 		all = append(all, row)
 	}
 	for _, name := range programNames {
-		f := r.rest.programs[name]
+		f := r.idle.programs[name]
 		all = append(all,
 			bench.Plain(metricName(name, "rss_mib"), "MiB", f.rss/mib, "median at rest"),
 			bench.Plain(metricName(name, "peak_rss_mib"), "MiB", f.peakMiB, "during the set-up and at rest"),

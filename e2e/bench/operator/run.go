@@ -24,7 +24,7 @@ type result struct {
 	tenants               int
 	setup                 time.Duration
 	restored              bool
-	rest                  idleResult
+	idle                  idleResult
 	pressure, outage, oom latencies
 	shards                shardResult
 }
@@ -104,7 +104,7 @@ func (r *benchRun) measure(ctx context.Context) (_ result, err error) {
 }
 
 func (r *benchRun) measureFleet(ctx context.Context, measured result) (_ result, err error) {
-	measured.rest, err = r.measureIdle(ctx)
+	measured.idle, err = r.measureIdle(ctx)
 	if err != nil {
 		return measured, err
 	}
@@ -136,7 +136,7 @@ func (r *benchRun) startSimulation(ctx context.Context) error {
 		return err
 	}
 	r.cache = m.GetCache()
-	r.sim = &simulator{direct: r.metaCluster, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
+	r.sim = &simulator{apiReader: r.metaCluster, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
 	r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.metaCluster.scrapeForTenants(ctx)
 	if err != nil {
 		return err

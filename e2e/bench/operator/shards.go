@@ -78,7 +78,7 @@ func (r *benchRun) measureShards(ctx context.Context) (defaultShard, labeledShar
 			return nil, nil, fmt.Errorf("waiting for a shard of the %s to have %d tenants: %w", p.name, want, err)
 		}
 	}
-	if err := sleep.For(ctx, max(r.settle+r.rest, shardWarmUp)); err != nil {
+	if err := sleep.For(ctx, max(r.settle+r.idleWindow, shardWarmUp)); err != nil {
 		return nil, nil, err
 	}
 	defaultShard, defaultErr := liveHeaps(ctx, r.programs[:len(programNames)])

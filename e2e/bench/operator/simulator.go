@@ -28,9 +28,9 @@ const apiServerPort, kubeletPort = 6443, 10250
 // simulator serves the endpoints of all tenants' API servers, etcd members and backup agents, of the kubelets and of
 // metrics-server. The address and port that a client has connected to determine which of them it imitates.
 type simulator struct {
-	direct, cache client.Reader
-	tenants       []tenant
-	started       time.Time
+	apiReader, cache client.Reader
+	tenants          []tenant
+	started          time.Time
 	// Every tenant serves the same metrics, which come from the meta cluster.
 	apiServerMetrics, etcdMetrics []byte
 	// nodeCA signs the certificate of the kubelets.
@@ -157,7 +157,7 @@ func (s *simulator) componentIdentity(ctx context.Context, loaded *atomic.Pointe
 		return id, nil
 	}
 	var tc v1alpha1.TenantCluster
-	if err := s.direct.Get(ctx, tenantKey(i), &tc); err != nil {
+	if err := s.apiReader.Get(ctx, tenantKey(i), &tc); err != nil {
 		return nil, err
 	}
 	return s.loadIdentity(ctx, loaded, client.ObjectKey{Namespace: tc.Status.Namespace, Name: secret}, "")
@@ -168,7 +168,7 @@ func (s *simulator) loadIdentity(ctx context.Context, loaded *atomic.Pointer[ide
 		return id, nil
 	}
 	var secret corev1.Secret
-	if err := s.direct.Get(ctx, key, &secret); err != nil {
+	if err := s.apiReader.Get(ctx, key, &secret); err != nil {
 		return nil, err
 	}
 	certificate, err := tls.X509KeyPair(secret.Data[prefix+corev1.TLSCertKey], secret.Data[prefix+corev1.TLSPrivateKeyKey])

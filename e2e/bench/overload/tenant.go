@@ -79,7 +79,7 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 	before := len(t.killed)
 	time.Sleep(2 * time.Second) // for the kubelet to report a late kill
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		pods, err := t.killedPods(ctx)
+		pods, err := t.recordOOMKills(ctx)
 		if err == nil && len(pods) > 0 {
 			_, err = t.rig.Kubectl(ctx, append([]string{"--namespace", t.podNamespace, "delete", "pod", "--grace-period=1"}, pods...)...)
 		}
@@ -94,7 +94,7 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 }
 
 // recordOOMKills adds the OOM-killed containers to t.killed, and returns the names of their pods.
-func (t *stormTenant) killedPods(ctx context.Context) (names []string, _ error) {
+func (t *stormTenant) recordOOMKills(ctx context.Context) (names []string, _ error) {
 	var pods corev1.PodList
 	err := t.rig.List(ctx, &pods, client.InNamespace(t.podNamespace))
 	for _, pod := range pods.Items {

@@ -14,11 +14,11 @@ type vpaRecommender struct{ *vpa.Recommender }
 func newVPA() vpaRecommender { return vpaRecommender{vpa.New(vpa.Default)} }
 
 func (v vpaRecommender) addSample(replica string, r model.Resource, p trace.Point) float64 {
-	v.See(replica, r, p.At, p.Amount)
+	v.AddSample(replica, r, p.At, p.Amount)
 	return v.Recommended()[r].Target
 }
 
 func (v vpaRecommender) addOOMKill(replica string, at time.Time, limit float64) float64 {
-	v.Killed(replica, at, limit)
+	v.RecordOOMKill(replica, at, limit)
 	return v.Recommended()[model.Memory].Target
 }

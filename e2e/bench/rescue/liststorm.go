@@ -59,7 +59,7 @@ func (s listStorm) run(ctx context.Context, r *rig, into *result) (err error) {
 	if err := s.awaitRescue(ctx, r, config, into); err != nil {
 		return err
 	}
-	return r.finish(ctx, s.name, into)
+	return r.completeResult(ctx, s.name, into)
 }
 
 // shrink gives the tenant the smallest requests, and waits until the API server's container runs with them.

@@ -52,7 +52,7 @@ func (r *rig) scaleUps(ctx context.Context, scaler string) ([]v1alpha1.ScalingRe
 }
 
 // completeResult adds the scaler's decisions and OOM kills to a result, and prints it.
-func (r *rig) finish(ctx context.Context, scaler string, into *result) error {
+func (r *rig) completeResult(ctx context.Context, scaler string, into *result) error {
 	records, err := r.scaleUps(ctx, scaler)
 	if err != nil {
 		return err

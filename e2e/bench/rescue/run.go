@@ -79,23 +79,23 @@ func rows(on, off, lists []result) []bench.Row {
 	toLimit := func(r result) float64 { return r.toLimit.Seconds() }
 	unavailable := func(r result) float64 { return r.unavailable.Seconds() }
 	if len(on) > 0 {
-		ours, theirs := sum(each(on, unavailable)), sum(each(off, unavailable))
+		ours, theirs := sum(valuesOf(on, unavailable)), sum(valuesOf(off, unavailable))
 		rows = append(rows,
-			bench.AtMost("pressure_to_larger_limit_p50_seconds", "s", bench.Median(each(on, toLimit)), 15,
-				"from filling the heap until a container runs with a larger limit").Beside(baseline, bench.Median(each(off, toLimit))),
+			bench.AtMost("pressure_to_larger_limit_p50_seconds", "s", bench.Median(valuesOf(on, toLimit)), 15,
+				"from filling the heap until a container runs with a larger limit").Beside(baseline, bench.Median(valuesOf(off, toLimit))),
 			bench.AtMost("pressure_unavailable_ratio", "ratio", ours/max(theirs, 1), 0.2,
 				fmt.Sprintf("%.0f s without a timely answer in all, against %.0f s with the pressure source off", ours, theirs)),
-			bench.Plain("thrashing_oom_kills", "kills", sum(each(on, func(r result) float64 { return float64(r.oomKills) })), "in the thrashing storms"))
+			bench.Plain("thrashing_oom_kills", "kills", sum(valuesOf(on, func(r result) float64 { return float64(r.oomKills) })), "in the thrashing storms"))
 	}
 	if len(lists) > 0 {
 		rows = append(rows,
-			bench.Plain("list_storm_unavailable_p50_seconds", "s", bench.Median(each(lists, unavailable)), "in which a small read failed or took over 5 s"),
-			bench.Plain("list_storm_unavailable_max_seconds", "s", slices.Max(each(lists, unavailable)), "of the worst storm"))
+			bench.Plain("list_storm_unavailable_p50_seconds", "s", bench.Median(valuesOf(lists, unavailable)), "in which a small read failed or took over 5 s"),
+			bench.Plain("list_storm_unavailable_max_seconds", "s", slices.Max(valuesOf(lists, unavailable)), "of the worst storm"))
 	}
 	return rows
 }
 
-func each(results []result, value func(result) float64) (values []float64) {
+func valuesOf(results []result, value func(result) float64) (values []float64) {
 	for _, r := range results {
 		values = append(values, value(r))
 	}

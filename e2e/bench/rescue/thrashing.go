@@ -57,7 +57,7 @@ spec: {workloads: [{kind: %[2]s, name: %[1]s}], defaults: {sources: {pressure: {
 	}
 	time.Sleep(t.warmUp)
 	t.squeeze(ctx, r, address, into)
-	return r.finish(ctx, t.Name, into)
+	return r.completeResult(ctx, t.Name, into)
 }
 
 func (t thrashing) awaitServing(ctx context.Context, r *rig) (address string, err error) {

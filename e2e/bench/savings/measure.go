@@ -77,7 +77,7 @@ type rivals struct {
 func measure(s *set, o *options) *measurement {
 	n := len(s.workloads)
 	m := &measurement{set: s, ours: newScores(n), recommended: make(trace.Results, n), disruptions: make([]disruptions, n)}
-	trace.Each(n, func(i int) {
+	trace.InParallel(n, func(i int) {
 		w := &s.workloads[i]
 		samples := replayOurs(w, v1alpha1.ModeAuto, nil)
 		m.ours.record(i, w, o.warmUp, samples)
@@ -96,7 +96,7 @@ func measure(s *set, o *options) *measurement {
 func measureRivals(workloads []workload, warmUp time.Duration, exceed float64) *rivals {
 	n := len(workloads)
 	r, cpu := &rivals{standard: newScores(n), gardener: newScores(n)}, make([]trace.Series, n)
-	trace.Each(n, func(i int) {
+	trace.InParallel(n, func(i int) {
 		w := &workloads[i]
 		r.standard.record(i, w, warmUp, replayVPA(w, vpa.Default))
 		r.gardener.record(i, w, warmUp, replayVPA(w, vpa.Gardener))

@@ -49,7 +49,7 @@ func measureNodes(s *set, o *options) ([]*fleetResults, error) {
 		{name: s.name + "_memory_bound", series: f.series, pods: f.pods, memoryBound: true},
 	}
 	timelines := f.replay()
-	trace.Each(len(all)*int(autoscalerCount), func(i int) {
+	trace.InParallel(len(all)*int(autoscalerCount), func(i int) {
 		r, e := all[i%len(all)], autoscaler(i/len(all))
 		r.results[e] = f.place(timelines[e], placementConfig(o, e, r.memoryBound))
 	})
@@ -76,7 +76,7 @@ func (f *fleet) replay() (all [autoscalerCount][]timeline) {
 	for e := range all {
 		all[e] = make([]timeline, len(f.workloads))
 	}
-	trace.Each(len(f.workloads), func(i int) {
+	trace.InParallel(len(f.workloads), func(i int) {
 		w, profiles := f.workloads[i], &profileCache{}
 		all[gardener][i] = newTimeline(&w, replayVPA(&w, vpa.Gardener))
 		all[downAuto][i] = newTimeline(&w, profiles.replay(&w, v1alpha1.ModeAuto))

@@ -28,9 +28,9 @@ func (f *fleet) tune(base []timeline, config placement.Config, overload float64)
 	result.OverloadPercent = math.Inf(1)
 	for _, halfLife := range nodeHalfLives {
 		estimates := make([]map[float64][]float64, len(f.workloads))
-		trace.Each(len(estimates), func(i int) { estimates[i] = vpa.Percentiles(f.workloads[i].cpu, halfLife, nodePercentiles) })
+		trace.InParallel(len(estimates), func(i int) { estimates[i] = vpa.Percentiles(f.workloads[i].cpu, halfLife, nodePercentiles) })
 		margins, results := make([]int, len(nodePercentiles)), make([]placement.Result, len(nodePercentiles))
-		trace.Each(len(nodePercentiles), func(n int) {
+		trace.InParallel(len(nodePercentiles), func(n int) {
 			margins[n], results[n] = leastMargin(overload, func(margin int) placement.Result {
 				timelines := make([]timeline, len(base))
 				for i := range timelines {

@@ -23,8 +23,8 @@ func replayVPA(w *workload, settings vpa.Settings) []sample {
 			pod.Started, requests = p.At.Add(-interval), target
 		}
 		samples[i].requests = requests
-		recommender.SeeFor(interval, replica, p.At, p.Amount)
-		recommender.See(replica, history.Memory, p.At, w.memory.Points[i].Amount)
+		recommender.AddCPUInterval(interval, replica, p.At, p.Amount)
+		recommender.AddSample(replica, history.Memory, p.At, w.memory.Points[i].Amount)
 		recommended := recommender.Recommended()
 		target = model.Amounts{CPU: int64(recommended[history.CPU].Target), Memory: int64(recommended[history.Memory].Target)}
 		pod.Requests = [history.Resources]float64{history.CPU: float64(requests.CPU), history.Memory: float64(requests.Memory)}

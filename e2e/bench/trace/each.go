@@ -8,6 +8,6 @@ import (
 )
 
 // InParallel calls work for each index from 0 to n-1, on all cores, and waits for the calls to return.
-func Each(n int, work func(index int)) {
+func InParallel(n int, work func(index int)) {
 	workqueue.ParallelizeUntil(context.Background(), runtime.GOMAXPROCS(0), n, work)
 }

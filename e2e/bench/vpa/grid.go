@@ -39,7 +39,7 @@ func NewGrid(series []trace.Series, warmUp time.Duration, halfLives ...time.Dura
 			}
 		}
 	}
-	trace.Each(len(series), func(i int) {
+	trace.InParallel(len(series), func(i int) {
 		estimates := map[time.Duration]map[float64][]float64{}
 		for _, halfLife := range halfLives {
 			estimates[halfLife] = Percentiles(series[i], halfLife, gridPercentiles)
@@ -60,7 +60,7 @@ func Percentiles(s trace.Series, halfLife time.Duration, percentiles []float64) 
 	settings.CPUHalfLife = halfLife
 	estimates, recommender := map[float64][]float64{}, New(settings)
 	for _, p := range s.Points {
-		recommender.See("pod", model.CPU, p.At, p.Amount)
+		recommender.AddSample("pod", model.CPU, p.At, p.Amount)
 		for _, percentile := range percentiles {
 			estimates[percentile] = append(estimates[percentile], recommender.cpuPercentile(percentile))
 		}

@@ -15,7 +15,7 @@ func TestGridMatchesVPAsOwnRecommender(t *testing.T) {
 	for _, settings := range []Settings{Default, fast} {
 		recommender, s := New(settings), series[0]
 		want := trace.Score(s, day, trace.Follow(func(sample int) float64 {
-			recommender.See("pod", model.CPU, s.Points[sample].At, s.Points[sample].Amount)
+			recommender.AddSample("pod", model.CPU, s.Points[sample].At, s.Points[sample].Amount)
 			return recommender.Recommended()[model.CPU].Target
 		}))
 		if got := grid.Results(settings)[0]; got != want {

@@ -72,19 +72,19 @@ func (v *Recommender) pod(name string) *vpamodel.ContainerState {
 }
 
 // AddSample records a pod's usage, in millicores or bytes.
-func (v *Recommender) See(pod string, r model.Resource, at time.Time, amount float64) {
+func (v *Recommender) AddSample(pod string, r model.Resource, at time.Time, amount float64) {
 	v.pod(pod).AddSample(&vpamodel.ContainerUsageSample{MeasureStart: at, Usage: vpamodel.ResourceAmount(amount), Resource: names[r]})
 }
 
 // AddCPUInterval records CPU usage that lasted for an interval. VPA expects a sample every minute, and its bounds narrow
 // with the number of samples, so this one counts once for each minute.
-func (v *Recommender) SeeFor(interval time.Duration, pod string, at time.Time, cpu float64) {
-	v.See(pod, model.CPU, at, cpu)
+func (v *Recommender) AddCPUInterval(interval time.Duration, pod string, at time.Time, cpu float64) {
+	v.AddSample(pod, model.CPU, at, cpu)
 	v.total.TotalSamplesCount += max(0, int(interval/time.Minute)-1)
 }
 
 // RecordOOMKill records an OOM kill of a pod with the given memory request. VPA ignores kills that are too old.
-func (v *Recommender) Killed(pod string, at time.Time, requested float64) {
+func (v *Recommender) RecordOOMKill(pod string, at time.Time, requested float64) {
 	_ = v.pod(pod).RecordOOM(at, vpamodel.ResourceAmount(requested))
 }
 

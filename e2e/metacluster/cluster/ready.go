@@ -12,7 +12,7 @@ import (
 )
 
 // maxLeaseAge is how recently a live leader must have renewed its Lease. client-go renews every 2 seconds.
-const leaseFresh = 5 * time.Second
+const maxLeaseAge = 5 * time.Second
 
 // awaitReady is the step of "metacluster up" that waits until all readiness checks pass.
 func (u *upping) awaitReady(ctx context.Context) error {
@@ -64,7 +64,7 @@ func (c *Cluster) leadersFresh(ctx context.Context, client *kubernetes.Clientset
 			return false, name + " has no leader"
 		}
 		renewed := lease.Spec.RenewTime.Time
-		if age := time.Since(renewed); age > leaseFresh*time.Duration(c.timeoutFactor) || renewed.Before(started[name]) {
+		if age := time.Since(renewed); age > maxLeaseAge*time.Duration(c.timeoutFactor) || renewed.Before(started[name]) {
 			return false, fmt.Sprintf("the leader of %s last renewed its lease %s ago", name, age.Round(time.Second))
 		}
 	}
@@ -83,7 +83,7 @@ func (c *Cluster) nodesReady(ctx context.Context, client *kubernetes.Clientset) 
 	}
 	ready := 0
 	for _, n := range nodes.Items {
-		if saidReady(n, started[n.Name+"/kubelet"]) {
+		if reportedReadySince(n, started[n.Name+"/kubelet"]) {
 			ready++
 		}
 	}
@@ -103,7 +103,7 @@ func (c *Cluster) startTimes() (map[string]time.Time, error) {
 }
 
 // reportedReadySince reports whether the node is Ready with a heartbeat at or after since, which must be non-zero.
-func saidReady(n corev1.Node, since time.Time) bool {
+func reportedReadySince(n corev1.Node, since time.Time) bool {
 	for _, condition := range n.Status.Conditions {
 		if condition.Type == corev1.NodeReady {
 			return condition.Status == corev1.ConditionTrue && notBefore(condition.LastHeartbeatTime, since)

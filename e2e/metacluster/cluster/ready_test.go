@@ -21,17 +21,17 @@ func TestStatusFromBeforeAStartDoesNotCount(t *testing.T) {
 		"before the start":           {start.Add(-2 * time.Second).Truncate(time.Second), start, false},
 		"not running":                {start, time.Time{}, false},
 	} {
-		if got := saidReady(node(corev1.ConditionTrue, c.reported), c.since); got != c.want {
+		if got := reportedReadySince(node(corev1.ConditionTrue, c.reported), c.since); got != c.want {
 			t.Errorf("node heard of %s: ready %t, want %t", name, got, c.want)
 		}
-		if saidReady(node(corev1.ConditionFalse, c.reported), c.since) {
+		if reportedReadySince(node(corev1.ConditionFalse, c.reported), c.since) {
 			t.Errorf("node that was not Ready %s counts as ready", name)
 		}
 		if got := startedSince(pod(c.reported), c.since); got != c.want {
 			t.Errorf("pod running since %s: %t, want %t", name, got, c.want)
 		}
 	}
-	if saidReady(corev1.Node{}, start) {
+	if reportedReadySince(corev1.Node{}, start) {
 		t.Error("a node that nobody reported on counts as ready")
 	}
 }

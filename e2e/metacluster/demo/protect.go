@@ -17,7 +17,7 @@ import (
 )
 
 // stormUserAgent is the user agent, without its version, of the client that overloads the tenant with lists.
-const culprit = "careless-dashboard/"
+const stormUserAgent = "careless-dashboard/"
 
 // refill creates the first storm's Events again if they have expired, which they do after an hour.
 func (d *demonstration) refill(ctx context.Context) error {
@@ -51,12 +51,12 @@ func (d *demonstration) enableGateway(ctx context.Context) (string, error) {
 	})
 }
 
-func limitsCulprit(rule *v1alpha1.APIGatewayRule) bool {
-	return rule != nil && len(rule.Verbs) == 0 && slices.Equal(rule.UserAgents, []string{culprit})
+func limitsStormClient(rule *v1alpha1.APIGatewayRule) bool {
+	return rule != nil && len(rule.Verbs) == 0 && slices.Equal(rule.UserAgents, []string{stormUserAgent})
 }
 
 func isVerifiedRule(r v1alpha1.ScalingRecord) bool {
-	return limitsCulprit(r.Spec.Rule) && r.Status.Phase == v1alpha1.PhaseVerified
+	return limitsStormClient(r.Spec.Rule) && r.Status.Phase == v1alpha1.PhaseVerified
 }
 
 // ruleEffect returns the effect of the rule against the storm, or "" until that is measured. It fails if a rule
@@ -65,7 +65,7 @@ func ruleEffect(records []v1alpha1.ScalingRecord) (effect string, err error) {
 	for _, r := range records {
 		switch {
 		case r.Spec.Rule == nil || r.Spec.DryRun || r.Spec.Rule.ExpiresAt.Time.Before(time.Now()):
-		case !limitsCulprit(r.Spec.Rule):
+		case !limitsStormClient(r.Spec.Rule):
 			return "", fmt.Errorf("the wrong client was limited: %s", r.Spec.Reason)
 		case r.Status.Phase == v1alpha1.PhaseDegraded:
 			return "", fmt.Errorf("rule %s was not verified: %s", r.Spec.Rule.Name, r.Status.Message)
@@ -87,7 +87,7 @@ func (d *demonstration) protect(ctx context.Context) (effect string, err error) 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	config.UserAgent = culprit + "1.0"
+	config.UserAgent = stormUserAgent + "1.0"
 	if _, err := load.Storm(ctx, config, load.EtcdScan, clients); err != nil {
 		return "", err
 	}

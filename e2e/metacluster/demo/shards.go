@@ -38,7 +38,7 @@ func (d *demonstration) scrape(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if err := d.r.Step("the workload-recommender reads from Prometheus", "", func() (string, error) { return d.recommend(ctx) }); err != nil {
+	if err := d.r.Step("the workload-recommender reads from Prometheus", "", func() (string, error) { return d.switchRecommenderToPrometheus(ctx) }); err != nil {
 		return err
 	}
 	return d.showShards(s, targets)
@@ -58,12 +58,12 @@ func allUp(targets []shards.Target) bool {
 	return len(up) == components
 }
 
-const fromPrometheus = `[{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": ["--period=15s", "--status-period=30s",
+const prometheusSourcePatch = `[{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": ["--period=15s", "--status-period=30s",
 "--source=prometheus,metrics-server", "--prometheus-window=1m", "--prometheus-url=http://query.` + monitoring + `.svc:9090"]}]`
 
 // switchRecommenderToPrometheus makes Prometheus the recommender's first source, and waits for a sample from it.
-func (d *demonstration) recommend(ctx context.Context) (string, error) {
-	if _, err := d.c.RunKubectl(ctx, "--namespace", "metapilot-system", "patch", "deployment", "workload-recommender", "--type=json", "-p", fromPrometheus); err != nil {
+func (d *demonstration) switchRecommenderToPrometheus(ctx context.Context) (string, error) {
+	if _, err := d.c.RunKubectl(ctx, "--namespace", "metapilot-system", "patch", "deployment", "workload-recommender", "--type=json", "-p", prometheusSourcePatch); err != nil {
 		return "", err
 	}
 	podNamespace, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o", "jsonpath={.status.namespace}")

@@ -26,11 +26,11 @@ import (
 
 // In the demo's list storm, several clients repeatedly list 50 MB of objects with a label selector.
 const (
-	objects = liststorm.Objects
-	size    = liststorm.ObjectBytes
-	clients = liststorm.Clients
-	calm    = 20 * time.Second // time without failures or emergency scale-ups that counts as recovery
-	longest = 4 * time.Minute
+	objects      = liststorm.Objects
+	size         = liststorm.ObjectBytes
+	clients      = liststorm.Clients
+	stablePeriod = 20 * time.Second // time without failures or emergency scale-ups that counts as recovery
+	stormTimeout = 4 * time.Minute
 )
 
 // outage is a period in which the tenant's API server was not ready.
@@ -45,11 +45,11 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	stormCtx, stopStorm := context.WithTimeout(ctx, timeout.Scale(longest))
+	stormCtx, stopStorm := context.WithTimeout(ctx, timeout.Scale(stormTimeout))
 	defer stopStorm()
 	outages := make(chan []outage, 1)
 	var unready atomic.Bool
-	go func() { outages <- probe(stormCtx, config, &unready) }()
+	go func() { outages <- recordOutages(stormCtx, config, &unready) }()
 	if err := load.Fill(ctx, config, load.Etcd, objects, size); err != nil {
 		return "", err
 	}
@@ -57,7 +57,7 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	decisions, err := d.endure(stormCtx, counts, &unready)
+	decisions, err := d.awaitRecovery(stormCtx, counts, &unready)
 	stopStorm()
 	d.outages = <-outages
 	return fmt.Sprintf("%d decisions", decisions), err
@@ -68,7 +68,7 @@ func isRescue(r v1alpha1.ScalingRecord) bool { return model.IsRescue(r.Spec.Sour
 
 // awaitRecovery prints each scaling decision, and returns their number. It waits for an emergency scale-up, and then
 // until the tenant has served lists for stablePeriod without a failure or another such scale-up.
-func (d *demonstration) endure(ctx context.Context, counts *load.Told, unready *atomic.Bool) (printed int, err error) {
+func (d *demonstration) awaitRecovery(ctx context.Context, counts *load.StormCounts, unready *atomic.Bool) (printed int, err error) {
 	stableSince, rescued := time.Now(), false
 	var answered, failed int64 // the storm's counts at stableSince
 	for ctx.Err() == nil {
@@ -84,7 +84,7 @@ func (d *demonstration) endure(ctx context.Context, counts *load.Told, unready *
 		if disturbed {
 			stableSince, answered, failed = time.Now(), counts.Answered.Load(), counts.Failed.Load()
 		}
-		if rescued && time.Since(stableSince) > calm && counts.Answered.Load() > answered {
+		if rescued && time.Since(stableSince) > stablePeriod && counts.Answered.Load() > answered {
 			return printed, nil
 		}
 		_ = sleep.For(ctx, time.Second)
@@ -94,7 +94,7 @@ func (d *demonstration) endure(ctx context.Context, counts *load.Told, unready *
 }
 
 // recordOutages polls /readyz and keeps unready up to date. When ctx ends, it returns the outages that it has seen.
-func probe(ctx context.Context, config *rest.Config, unready *atomic.Bool) (outages []outage) {
+func recordOutages(ctx context.Context, config *rest.Config, unready *atomic.Bool) (outages []outage) {
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return nil
@@ -148,9 +148,9 @@ func (d *demonstration) shrink(ctx context.Context) (summary string, err error) 
 }
 
 // timelineEntry is one line of the printed timeline.
-type moment struct {
-	at        time.Time
-	who, what string
+type timelineEntry struct {
+	at               time.Time
+	component, event string
 }
 
 // timeline prints the scaling decisions and the API outages in chronological order.
@@ -159,51 +159,51 @@ func (d *demonstration) timeline(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var entries []moment
+	var entries []timelineEntry
 	for i := range records {
-		entries = append(entries, momentsOf(&records[i])...)
+		entries = append(entries, timelineEntriesOf(&records[i])...)
 	}
 	for _, o := range d.outages {
-		entries = append(entries, moment{o.from, "client", "API unavailable"})
+		entries = append(entries, timelineEntry{o.from, "client", "API unavailable"})
 		if !o.to.IsZero() {
-			entries = append(entries, moment{o.to, "client", fmt.Sprintf("API available again after %.1f s",
+			entries = append(entries, timelineEntry{o.to, "client", fmt.Sprintf("API available again after %.1f s",
 				o.to.Sub(o.from).Seconds())})
 		}
 	}
-	slices.SortStableFunc(entries, func(a, b moment) int { return a.at.Compare(b.at) })
+	slices.SortStableFunc(entries, func(a, b timelineEntry) int { return a.at.Compare(b.at) })
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(w, "TIME\tCOMPONENT\tEVENT")
 	for _, m := range entries {
-		fmt.Fprintf(w, "%s\t%s\t%s\n", m.at.Format("15:04:05.0"), m.who, m.what)
+		fmt.Fprintf(w, "%s\t%s\t%s\n", m.at.Format("15:04:05.0"), m.component, m.event)
 	}
 	w.Flush()
 	d.r.Say("\nTimeline of the LIST storm, from the ScalingRecords (OOM kill times have 1 s resolution):\n%s", b.String())
 	return nil
 }
 
-func momentsOf(r *v1alpha1.ScalingRecord) []moment {
-	var entries []moment
+func timelineEntriesOf(r *v1alpha1.ScalingRecord) []timelineEntry {
+	var entries []timelineEntry
 	component := r.Spec.Component
 	for _, e := range r.Spec.Evidence {
 		if e.Source == "oom" && e.At != nil && r.Spec.SignalAt != nil && e.At.Time.Equal(r.Spec.SignalAt.Time) {
-			entries = append(entries, moment{e.At.Time, component, "OOM kill of " + e.Pod + ": " + e.Says})
+			entries = append(entries, timelineEntry{e.At.Time, component, "OOM kill of " + e.Pod + ": " + e.Says})
 		}
 	}
 	decided := "decided: "
 	if r.Spec.DryRun {
 		decided = "decided (dry run): "
 	}
-	entries = append(entries, moment{r.Spec.DecidedAt.Time, component, decided + r.Spec.Reason})
+	entries = append(entries, timelineEntry{r.Spec.DecidedAt.Time, component, decided + r.Spec.Reason})
 	applied, effective := "new size written", "containers run with the new size"
 	if r.Spec.Rule != nil {
 		applied, effective = "rule written", "the gateway enforces the rule"
 	}
 	if at := r.Status.AppliedAt; at != nil {
-		entries = append(entries, moment{at.Time, component, applied})
+		entries = append(entries, timelineEntry{at.Time, component, applied})
 	}
 	if at := r.Status.EffectiveAt; at != nil {
-		entries = append(entries, moment{at.Time, component, effective})
+		entries = append(entries, timelineEntry{at.Time, component, effective})
 	}
 	return entries
 }

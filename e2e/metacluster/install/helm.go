@@ -34,7 +34,7 @@ func NewHelm(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) (Hel
 }
 
 // helmTimeout is shorter than installTimeout, so that Helm times out first and reports what is not ready.
-var patience = timeout.Scale(90 * time.Second).String()
+var helmTimeout = timeout.Scale(90 * time.Second).String()
 
 // Upgrade installs or upgrades a chart of the checkout. It overwrites changes by others, such as kubectl scale.
 func (h Helm) Upgrade(ctx context.Context, namespace, release, chart string, values map[string]any) error {
@@ -52,7 +52,7 @@ func (h Helm) UpgradeFrom(ctx context.Context, namespace, release, chart string,
 		return err
 	}
 	cmd := h.command(ctx, "upgrade", "--install", release, chart, "--namespace", namespace, "--values", "-",
-		"--server-side=true", "--force-conflicts", "--wait", "--timeout", patience)
+		"--server-side=true", "--force-conflicts", "--wait", "--timeout", helmTimeout)
 	cmd.Stdin = bytes.NewReader(raw)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("installing chart %s: %w: %s", chart, err, out)
@@ -72,7 +72,7 @@ func (h Helm) Values(ctx context.Context, namespace, release string) (values map
 
 // Uninstall removes a release if it is installed.
 func (h Helm) Uninstall(ctx context.Context, namespace, release string) error {
-	cmd := h.command(ctx, "uninstall", release, "--namespace", namespace, "--ignore-not-found", "--wait", "--timeout", patience)
+	cmd := h.command(ctx, "uninstall", release, "--namespace", namespace, "--ignore-not-found", "--wait", "--timeout", helmTimeout)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("uninstalling release %s: %w: %s", release, err, out)
 	}

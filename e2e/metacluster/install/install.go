@@ -26,7 +26,7 @@ metadata: {name: ` + Namespace + `, labels: {pod-security.kubernetes.io/enforce:
 `
 
 // installTimeout limits the installation of the charts. Building the images has no timeout.
-var limit = timeout.Scale(2 * time.Minute)
+var installTimeout = timeout.Scale(2 * time.Minute)
 
 // Run installs Metapilot from the checkout, or upgrades an existing installation.
 func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
@@ -37,7 +37,7 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	if err := Load(ctx, c, r); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("installing Metapilot timed out after %s", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, installTimeout, fmt.Errorf("installing Metapilot timed out after %s", installTimeout))
 	defer cancel()
 	return r.Step("Metapilot installed", "", func() (string, error) {
 		if err := c.Apply(ctx, Namespace, NamespaceManifest); err != nil {
@@ -49,12 +49,12 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 		if err := h.Upgrade(ctx, Namespace, charts.Metapilot, charts.Metapilot, Values(c.Images)); err != nil {
 			return "", err
 		}
-		return policy(ctx, c)
+		return admissionPolicyWarning(ctx, c)
 	})
 }
 
 // controllers are the names of Metapilot's controllers, and of their Deployments.
-var programs = []string{component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler}
+var controllers = []string{component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler}
 
 // Load builds Metapilot's images from the checkout, imports them into the nodes, and records them in c.Images.
 func Load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
@@ -62,7 +62,7 @@ func Load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	if err != nil {
 		return err
 	}
-	images := append([]string{component.EtcdAgent, component.APIGateway, component.EtcdGateway}, programs...)
+	images := append([]string{component.EtcdAgent, component.APIGateway, component.EtcdGateway}, controllers...)
 	built, err := cluster.Build(ctx, store, r, images...)
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func Values(images map[string]string) map[string]any {
 }
 
 // admissionPolicyWarning returns a warning if the cluster is too old to set pod sizes at admission, or else "".
-func policy(ctx context.Context, c *cluster.Cluster) (string, error) {
+func admissionPolicyWarning(ctx context.Context, c *cluster.Cluster) (string, error) {
 	out, err := c.Kubectl(ctx, "get", "--raw", "/apis/admissionregistration.k8s.io/v1").Output()
 	if err != nil {
 		return "", fmt.Errorf("discovering admissionregistration.k8s.io/v1: %w", err)

@@ -20,7 +20,7 @@ func TestChartTakesTheValues(t *testing.T) {
 	for text, times := range map[string]int{
 		"image: local/operator:1\n": 1, "image: local/recommender:1\n": 1, "image: local/scaler:1\n": 1, "coredns": 0,
 		"- --image=kubernetes@v1.36.3=local/kubernetes:1\n": 1, "- --image=etcd@v3.6.14=local/etcd:1\n": 1,
-		"replicas: 1\n": len(programs), "- --period=15s\n": 1, "- --etcd-agent-image=local/agent:1\n": 1,
+		"replicas: 1\n": len(controllers), "- --period=15s\n": 1, "- --etcd-agent-image=local/agent:1\n": 1,
 	} {
 		if got := strings.Count(made, text); got != times {
 			t.Errorf("%q is there %d times, not %d", text, got, times)

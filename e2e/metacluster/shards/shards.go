@@ -25,7 +25,7 @@ import (
 )
 
 // prometheusVersion must support scrape_config_files, which old versions of Prometheus lack.
-const version = "v3.14.0"
+const prometheusVersion = "v3.14.0"
 
 // Names of the Helm releases of the kvass coordinator and of the Prometheus shards.
 const (
@@ -62,7 +62,7 @@ type Shards struct {
 // Run installs or upgrades the coordinator and the shards. It creates the namespace if needed.
 func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, namespace string) (*Shards, error) {
 	s := &Shards{}
-	if err := s.load(ctx, c, r); err != nil {
+	if err := s.loadImages(ctx, c, r); err != nil {
 		return nil, err
 	}
 	h, err := install.NewHelm(ctx, c, r)
@@ -77,16 +77,16 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, namespac
 		if err := yaml.Unmarshal([]byte(strings.ReplaceAll(config, "NAMESPACE", namespace)), &scrapes); err != nil {
 			return "", err
 		}
-		if err := h.Upgrade(ctx, namespace, prometheus, charts.Region, shards(c.Images, scrapes)); err != nil {
+		if err := h.Upgrade(ctx, namespace, prometheus, charts.Region, shardValues(c.Images, scrapes)); err != nil {
 			return "", err
 		}
-		if err := h.Upgrade(ctx, namespace, coordinator, charts.Metapilot, leader(c.Images)); err != nil {
+		if err := h.Upgrade(ctx, namespace, coordinator, charts.Metapilot, coordinatorValues(c.Images)); err != nil {
 			return "", err
 		}
 		if _, err := c.RunKubectl(ctx, "--namespace", namespace, "rollout", "status", "deployment/query", "--timeout=60s"); err != nil {
 			return "", err
 		}
-		return "2", s.find(ctx, c, namespace)
+		return "2", s.discoverAddress(ctx, c, namespace)
 	})
 }
 
@@ -100,7 +100,7 @@ func AddThanos(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, na
 	if err != nil {
 		return err
 	}
-	region := shards(c.Images, map[string]any{"global": map[string]any{"scrape_interval": "10s"}})
+	region := shardValues(c.Images, map[string]any{"global": map[string]any{"scrape_interval": "10s"}})
 	region["kvass"].(map[string]any)["jobs"] = map[string]any{"metapilot": map[string]any{"enabled": true}}
 	region["kvass"].(map[string]any)["thanos"] = map[string]any{
 		"enabled": true, "image": thanos.ImageRef(), "query": map[string]any{"replicas": 1}, "ruler": map[string]any{"replicas": 0},
@@ -108,7 +108,7 @@ func AddThanos(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, na
 	if err := h.Upgrade(ctx, namespace, prometheus, charts.Region, region); err != nil {
 		return err
 	}
-	metapilot := leader(c.Images)
+	metapilot := coordinatorValues(c.Images)
 	metapilot["kvass"].(map[string]any)["tenantMetrics"] = map[string]any{"set": "Minimal"}
 	return h.Upgrade(ctx, namespace, coordinator, charts.Metapilot, metapilot)
 }
@@ -120,15 +120,15 @@ func Remove(ctx context.Context, c *cluster.Cluster, namespace string) error {
 }
 
 // shardValues returns the region chart's values for Prometheus shards with small requests and volumes.
-func shards(images map[string]string, config map[string]any) map[string]any {
+func shardValues(images map[string]string, config map[string]any) map[string]any {
 	return map[string]any{"stage": "kvass", "kvass": map[string]any{
-		"image": images[component.Kvass], "prometheus": images[server], "config": config, "storage": map[string]any{"size": "1Gi"},
+		"image": images[component.Kvass], "prometheus": images[prometheusImage], "config": config, "storage": map[string]any{"size": "1Gi"},
 		"resources": map[string]any{"requests": map[string]any{"cpu": "50m", "memory": "128Mi"}},
 	}}
 }
 
 // coordinatorValues returns values for the metapilot chart that enable only the kvass coordinator.
-func leader(images map[string]string) map[string]any {
+func coordinatorValues(images map[string]string) map[string]any {
 	disabled := map[string]any{"enabled": false}
 	return map[string]any{"masterOperator": disabled, "workloadRecommender": disabled, "clusterScaler": disabled, "kvass": map[string]any{
 		"enabled": true, "image": images[component.Kvass], "replicas": 1, "configMap": "prometheus", "tokenSecret": "kvass", "statefulSets": []any{"prometheus"},
@@ -137,15 +137,15 @@ func leader(images map[string]string) map[string]any {
 }
 
 // prometheusImage is the key of Prometheus's image in Cluster.Images.
-const server = "prometheus-3"
+const prometheusImage = "prometheus-3"
 
 // loadImages builds the kvass and Prometheus images, and imports them into the nodes.
-func (s *Shards) load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
+func (s *Shards) loadImages(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	store, err := component.NewStore()
 	if err != nil {
 		return err
 	}
-	for name, source := range map[string][2]string{component.Kvass: {component.Kvass, ""}, server: {component.Prometheus, version}} {
+	for name, source := range map[string][2]string{component.Kvass: {component.Kvass, ""}, prometheusImage: {component.Prometheus, prometheusVersion}} {
 		built, err := cluster.BuildVersion(ctx, store, r, source[0], source[1])
 		if err != nil {
 			return err
@@ -183,7 +183,7 @@ func (s *Shards) apply(ctx context.Context, c *cluster.Cluster, namespace string
 }
 
 // discoverAddress sets s.Address to the URL of the coordinator's node port.
-func (s *Shards) find(ctx context.Context, c *cluster.Cluster, namespace string) error {
+func (s *Shards) discoverAddress(ctx context.Context, c *cluster.Cluster, namespace string) error {
 	node, err := c.RunKubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func scale(s *scenario.Scenario, controllers []string, n int) {
 		}
 	}
 	for _, controller := range controllers {
-		s.Eventually(fmt.Sprintf("%d of %s run", n, controller), Usable, func(ctx context.Context) (bool, string) { return running(ctx, s, controller, n) })
+		s.Eventually(fmt.Sprintf("%d of %s run", n, controller), ReadyTimeout, func(ctx context.Context) (bool, string) { return running(ctx, s, controller, n) })
 	}
 }
 

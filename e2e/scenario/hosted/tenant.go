@@ -21,7 +21,7 @@ import (
 )
 
 // ReadyTimeout is the timeout for a tenant to be created or to recover.
-const Usable = 3 * time.Minute
+const ReadyTimeout = 3 * time.Minute
 
 // Tenant is a TenantCluster in the namespace of a scenario.
 type Tenant struct {
@@ -100,11 +100,11 @@ func (tc *Tenant) awaitAndConnect() {
 // namespace may not exist yet.
 func (tc *Tenant) addDiagnostics() {
 	selector := []string{"--all-namespaces", "--selector", "metapilot.io/tenant=" + tc.Name}
-	tc.AlsoAsk("tenant-"+tc.Name+"-pods.txt", true, append([]string{"get", "pods", "-o", "wide"}, selector...)...)
-	tc.AlsoAsk("tenant-"+tc.Name+"-pods.yaml", false, append([]string{"get", "pods", "-o", "yaml"}, selector...)...)
-	tc.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
+	tc.AddDiagnostic("tenant-"+tc.Name+"-pods.txt", true, append([]string{"get", "pods", "-o", "wide"}, selector...)...)
+	tc.AddDiagnostic("tenant-"+tc.Name+"-pods.yaml", false, append([]string{"get", "pods", "-o", "yaml"}, selector...)...)
+	tc.AddDiagnostic("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
 	for _, controller := range Programs {
-		tc.AlsoAsk(controller+".log", false, "--namespace", system, "logs", "deployment/"+controller, "--tail=20000")
+		tc.AddDiagnostic(controller+".log", false, "--namespace", system, "logs", "deployment/"+controller, "--tail=20000")
 	}
 }
 
@@ -131,7 +131,7 @@ func (tc *Tenant) Get(jsonpath string) string {
 // AwaitReady waits until the tenant is usable and not Stalled. It does not wait for a rollout to finish.
 func (tc *Tenant) AwaitReady() {
 	tc.Helper()
-	tc.Eventually("tenant "+tc.Name+" is Ready", Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("tenant "+tc.Name+" is Ready", ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, `{range .status.conditions[?(@.type=="Ready")]}{.status} {.reason}: {.message}{end}`)
 		return strings.HasPrefix(out, "True"), fmt.Sprint(out, err)
 	})
@@ -165,7 +165,7 @@ func (tc *Tenant) Reconnect() {
 }
 
 // CreateMarker creates a marker ConfigMap in the tenant.
-func (tc *Tenant) Remember(key string) {
+func (tc *Tenant) CreateMarker(key string) {
 	tc.Helper()
 	_, err := tc.API.CoreV1().ConfigMaps("default").Create(tc.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: key}}, metav1.CreateOptions{})
 	if err != nil {
@@ -174,9 +174,9 @@ func (tc *Tenant) Remember(key string) {
 }
 
 // AwaitMarker waits until the marker ConfigMap can be read.
-func (tc *Tenant) MustRemember(key string) {
+func (tc *Tenant) AwaitMarker(key string) {
 	tc.Helper()
-	tc.Eventually("the tenant still has "+key, Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the tenant still has "+key, ReadyTimeout, func(ctx context.Context) (bool, string) {
 		_, err := tc.API.CoreV1().ConfigMaps("default").Get(ctx, key, metav1.GetOptions{})
 		return err == nil, fmt.Sprint(err)
 	})
@@ -200,9 +200,9 @@ func (tc *Tenant) Kill(pods ...corev1.Pod) {
 }
 
 // AwaitTwoAPIServers waits until two API servers are ready.
-func (tc *Tenant) TwoAPIServers() {
+func (tc *Tenant) AwaitTwoAPIServers() {
 	tc.Helper()
-	tc.Eventually("both API servers are ready", Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("both API servers are ready", ReadyTimeout, func(ctx context.Context) (bool, string) {
 		ready := tc.Ready(ctx, "kube-apiserver")
 		return ready == 2, fmt.Sprint(ready, " ready")
 	})

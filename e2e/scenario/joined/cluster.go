@@ -69,7 +69,7 @@ func StartWorker(s *scenario.Scenario, version string) *cluster.Worker {
 func (c *Cluster) JoinCommand() string {
 	c.Helper()
 	var printed struct{ Command string }
-	c.Eventually("join-command succeeds", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("join-command succeeds", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := hosted.Metapilot(ctx, c.Scenario, "join-command", c.Name, "-o", "json")
 		_, document, _ := strings.Cut(out, "{") // Warnings come first.
 		return err == nil && json.NewDecoder(strings.NewReader("{"+document)).Decode(&printed) == nil, fmt.Sprint(out, err)
@@ -83,7 +83,7 @@ func (c *Cluster) Join(script string) {
 	c.Helper()
 	start := time.Now()
 	c.Shell(script)
-	c.Eventually("the worker is Ready", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("the worker is Ready", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		node, err := c.API.CoreV1().Nodes().Get(ctx, c.Worker.Name, metav1.GetOptions{})
 		if err != nil {
 			return false, err.Error()
@@ -104,7 +104,7 @@ func Ready(node *corev1.Node) bool { return nodefit.IsReady(node) }
 // AwaitAddons waits until the status reports the tunnel, DNS and kube-proxy as ready.
 func (c *Cluster) AwaitAddons() {
 	c.Helper()
-	c.Eventually("the add-ons are ready", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("the add-ons are ready", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := c.Field(ctx, "{range .status.workers.addons[*]}{.name}={.state}; {end}")
 		return strings.Contains(out, "coredns=") && strings.Count(out, "=Ready;") == strings.Count(out, ";"), fmt.Sprint(out, err)
 	})
@@ -113,7 +113,7 @@ func (c *Cluster) AwaitAddons() {
 // Shell runs a script on the worker.
 func (c *Cluster) Shell(script string) {
 	c.Helper()
-	ctx, cancel := context.WithTimeout(c.Context(), hosted.Usable)
+	ctx, cancel := context.WithTimeout(c.Context(), hosted.ReadyTimeout)
 	defer cancel()
 	if out, err := c.Worker.Shell(ctx, script); err != nil {
 		c.Fatalf("on the worker: %v\n%s", err, out)

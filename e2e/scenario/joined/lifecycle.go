@@ -19,7 +19,7 @@ type Requests struct{ Sent, Failed int }
 // Upgrade raises the version while a client uses the tenant, and kills the operator in each phase of the upgrade.
 func (c *Cluster) Upgrade(version string) (r Requests) {
 	c.Helper()
-	c.Remember("probe")
+	c.CreateMarker("probe")
 	c.underLoad(&r, func() {
 		c.Kubectl("patch", "tenantcluster", c.Name, "--type=merge", "-p", fmt.Sprintf(`{"spec":{"version":%q}}`, version))
 		c.killInEachPhase("{.status.upgrade['phase','message','blockedBy']}", "APIServers", "Controllers", "Completed")

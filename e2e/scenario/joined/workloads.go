@@ -74,15 +74,15 @@ func (c *Cluster) Deploy() {
 // MustWork checks logs, exec, DNS, Services and the webhook.
 func (c *Cluster) MustWork() {
 	c.Helper()
-	c.Eventually("logs come through the tunnel", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("logs come through the tunnel", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := c.Inside(ctx, "logs", "web", "-c", "web")
 		return strings.Contains(out, "serving on"), fmt.Sprint(out, err)
 	})
-	c.Eventually("exec reaches a Service by its DNS name", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("exec reaches a Service by its DNS name", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := c.Inside(ctx, "exec", "client", "--", "/workload", "get", "http://web.default.svc.cluster.local")
 		return out == "web\n", fmt.Sprint(out, err)
 	})
-	c.Eventually("the webhook denies a request", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("the webhook denies a request", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		denied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "a", Labels: map[string]string{"denied": "true"}}}
 		_, err := c.API.CoreV1().ConfigMaps("default").Create(ctx, denied, metav1.CreateOptions{})
 		return strings.Contains(fmt.Sprint(err), "denied by the test webhook"), fmt.Sprint(err)

@@ -126,9 +126,9 @@ func (c *Checker) audit(ctx context.Context, resource Resource) error {
 	}
 	return errors.Join(
 		c.compareStatus(status, probeErr),
-		c.persists(ControllersAct, "", status.State == Ready && controllersErr != nil,
+		c.failIfPersistent(ControllersAct, "", status.State == Ready && controllersErr != nil,
 			"the tenant is Ready and serves, but its controllers do not act: %v", controllersErr),
-		c.persists(SecretsAreReadable, "", status.State == Ready && probeErr == nil && secretsErr != nil,
+		c.failIfPersistent(SecretsAreReadable, "", status.State == Ready && probeErr == nil && secretsErr != nil,
 			"the tenant is Ready and serves, but not its Secrets: %v", secretsErr),
 		c.checkCredentials(ctx, probeErr == nil),
 	)
@@ -153,7 +153,7 @@ func (c *Checker) Verify(ctx context.Context) error {
 }
 
 // failIfPersistent tracks since when failing has been true, and returns a Violation after the grace period.
-func (c *Checker) persists(assertion Assertion, subject string, failing bool, format string, args ...any) error {
+func (c *Checker) failIfPersistent(assertion Assertion, subject string, failing bool, format string, args ...any) error {
 	name := timerName(assertion, subject)
 	since, seen := c.since[name]
 	switch {

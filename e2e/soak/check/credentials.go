@@ -57,7 +57,7 @@ func (c *Checker) checkCredentials(ctx context.Context, usable bool) error {
 	valid, violations := c.authenticateAll(ctx)
 	for name, err := range valid {
 		violations = errors.Join(violations,
-			c.persists(ValidCredentialsWork, name, errors.Is(err, ErrRefused), "%s is refused: %v", name, err))
+			c.failIfPersistent(ValidCredentialsWork, name, errors.Is(err, ErrRefused), "%s is refused: %v", name, err))
 	}
 	return violations
 }

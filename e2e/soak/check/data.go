@@ -23,7 +23,7 @@ func (c *Checker) write(ctx context.Context, step int) error {
 	epoch, resource := c.history.currentEpoch(), resources[step%len(resources)]
 	k, r := key{resource, fmt.Sprint("check-", step)}, record{state: created, sent: time.Now()}
 	if step%deleteEvery == 0 {
-		if old, found := oldest(c.history.certain(epoch, resource)); found {
+		if old, found := oldest(c.history.reliableRecords(epoch, resource)); found {
 			k, r.state = old, deleted
 		}
 	}
@@ -73,7 +73,7 @@ func (c *Checker) compareRead(
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
-	if r, certain := c.history.certain(epoch, k.resource)[k]; certain && !matches(k, r, value, err == nil) {
+	if r, certain := c.history.reliableRecords(epoch, k.resource)[k]; certain && !matches(k, r, value, err == nil) {
 		return c.classify(ctx, k, r, what, value)
 	}
 	return nil
@@ -90,7 +90,7 @@ func (c *Checker) compareList(ctx context.Context, resource Resource) error {
 	}
 	c.revisions[resource] = revision
 	var wrong []key
-	records := c.history.certain(epoch, resource)
+	records := c.history.reliableRecords(epoch, resource)
 	for k, r := range records {
 		if value, exists := values[k.name]; !matches(k, r, value, exists) {
 			wrong = append(wrong, k)
@@ -107,7 +107,7 @@ func (c *Checker) compareList(ctx context.Context, resource Resource) error {
 // readSecrets gets up to count Secrets. Unlike a list, a get does not come from the watch cache, so it decrypts.
 func (c *Checker) readSecrets(ctx context.Context, count int) error {
 	var all []key
-	records := c.history.certain(c.history.currentEpoch(), Secrets)
+	records := c.history.reliableRecords(c.history.currentEpoch(), Secrets)
 	for k, r := range records {
 		if r.state == created {
 			all = append(all, k)

@@ -70,7 +70,7 @@ func (h *history) record(epoch int, k key, r record, err error) {
 }
 
 // reliableRecords returns a resource's records that no running restore may undo, or none if the epoch is over.
-func (h *history) certain(epoch int, resource Resource) map[key]record {
+func (h *history) reliableRecords(epoch int, resource Resource) map[key]record {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	records := map[key]record{}

@@ -26,11 +26,11 @@ type Status struct {
 
 func (c *Checker) compareStatus(status Status, probeErr error) error {
 	return errors.Join(
-		c.persists(ReadyMeansUsable, "", status.State == Ready && probeErr != nil,
+		c.failIfPersistent(ReadyMeansUsable, "", status.State == Ready && probeErr != nil,
 			"the tenant is Ready, but every probe has failed: %v", probeErr),
-		c.persists(NotReadyIsExplained, "", status.State == Unexplained && probeErr == nil,
+		c.failIfPersistent(NotReadyIsExplained, "", status.State == Unexplained && probeErr == nil,
 			"the tenant serves, but is neither Ready, Reconciling nor Stalled with a message: %s", status.Conditions),
-		c.persists(HibernatedMeansStopped, "", status.State == Hibernated && probeErr == nil,
+		c.failIfPersistent(HibernatedMeansStopped, "", status.State == Hibernated && probeErr == nil,
 			"the tenant is Hibernated, but serves: %s", status.Conditions),
 	)
 }

@@ -65,7 +65,7 @@ func (tc tenant) play(a action, patient bool) {
 	}
 	if len(a.restored) > 0 {
 		get := slices.DeleteFunc(append([]string{"get"}, a.restored...), func(arg string) bool { return arg == "--wait=false" })
-		tc.Eventually(fmt.Sprint(a.restored, " is back"), hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually(fmt.Sprint(a.restored, " is back"), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			time.Sleep(time.Second)
 			out, err := tc.Cluster.KubectlFor(ctx, tc.KubeconfigFile(), get...).CombinedOutput()
 			return err == nil, string(out)
@@ -77,7 +77,7 @@ func (tc tenant) play(a action, patient bool) {
 // awaitAgreement waits until both Ready and a Deployment show that the tenant is usable, or that it is not.
 func (tc tenant) awaitAgreement(usable bool) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprint("Ready and a Deployment agree that usable is ", usable), 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprint("Ready and a Deployment agree that usable is ", usable), 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		ready, _ := tc.Field(ctx, `{range .status.conditions[?(@.type=="Ready")]}{.status} {.message}{end}`)
 		if strings.HasPrefix(ready, "True") != usable {
 			return false, "Ready is " + ready
@@ -136,7 +136,7 @@ func (tc tenant) mustBeRescued() {
 	defer stop()
 	_, err := load.Storm(storm, tc.Config, load.Etcd, 8)
 	tc.must(err)
-	tc.Eventually("the neighbour's etcd has more than "+before, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the neighbour's etcd has more than "+before, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		got := tc.memoryLimit(ctx, "etcd")
 		return got != before && got != "", got
 	})

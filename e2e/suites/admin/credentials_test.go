@@ -32,7 +32,7 @@ type credential struct {
 // Every CA and the signing key are regenerated, then rotated, and then the data from before both is restored.
 func TestReplacedCredentialsStopWorking(t *testing.T) {
 	tc := tenant{hosted.New(scenario.NewOwn(t), "keys", "  replicas: 2")}
-	tc.TwoAPIServers()
+	tc.AwaitTwoAPIServers()
 	tc.startBackup()
 	first := tc.credentials()
 	tc.awaitAccepted(first, signers...)
@@ -92,7 +92,7 @@ spec: {clusterRef: {name: keys}, storage: {volume: {claimName: backups}, encrypt
 func (tc tenant) regenerate(names ...string) {
 	tc.Kubectl("annotate", "tenantcluster", tc.Name, "metapilot.io/regenerate-credentials="+strings.Join(names, ","))
 	tc.Kubectl(append([]string{"--namespace", tc.Home, "delete", "secret", "--wait=false"}, names...)...)
-	tc.Eventually("the Secrets are regenerated", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the Secrets are regenerated", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, `{.metadata.annotations.metapilot\.io/regenerate-credentials}`)
 		return err == nil && out == "", fmt.Sprint(out, err)
 	})
@@ -124,7 +124,7 @@ func (tc tenant) credentials() []credential {
 // awaitAccepted waits until the tenant is at rest, and exactly the credentials of the given signers work.
 func (tc tenant) awaitAccepted(all []credential, want ...string) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprint("only these work: ", want), 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprint("only these work: ", want), 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		time.Sleep(2 * time.Second)
 		state, _ := tc.Field(ctx, `{.status.conditions[?(@.type=="Ready")].status} {.status.conditions[?(@.type=="RollingOut")].status}`)
 		if state != "True False" || tc.Ready(ctx, "kube-apiserver") != 2 {

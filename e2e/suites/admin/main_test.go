@@ -34,7 +34,7 @@ func (tc tenant) inside(args ...string) {
 
 func (tc tenant) metapilot(args ...string) string {
 	tc.Helper()
-	ctx, cancel := context.WithTimeout(tc.Context(), 2*hosted.Usable)
+	ctx, cancel := context.WithTimeout(tc.Context(), 2*hosted.ReadyTimeout)
 	defer cancel()
 	out, err := hosted.Metapilot(ctx, tc.Scenario, args...)
 	if err != nil {
@@ -56,7 +56,7 @@ func (tc tenant) requestReconcile() {
 // awaitCondition waits for a line such as "Ready=False WebhookFailing: ..." that contains all the texts.
 func (tc tenant) awaitCondition(texts ...string) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprintf("a condition has %q", texts), 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprintf("a condition has %q", texts), 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, `{range .status.conditions[*]}{.type}={.status} {.reason}: {.message}{"\n"}{end}`)
 		for line := range strings.Lines(out) {
 			if !containsAll(line, texts) {

@@ -44,10 +44,10 @@ func TestHibernationSchedule(t *testing.T) {
 func TestIdleHibernation(t *testing.T) {
 	tc := tenant{hosted.New(scenario.New(t), "dozy", "  replicas: 2\n  hibernationSchedule: {idleAfter: 1m}")}
 	tc.Apply(`{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: dozy}, spec: {}}`)
-	tc.Remember("kept")
+	tc.CreateMarker("kept")
 	for range 4 {
 		time.Sleep(20 * time.Second)
-		tc.MustRemember("kept")
+		tc.AwaitMarker("kept")
 	}
 	if state := tc.Get("{.status.hibernation}{.status.idle.hibernationTime}"); state != "" {
 		t.Fatalf("the tenant hibernates while it is used: %s", state)
@@ -56,9 +56,9 @@ func TestIdleHibernation(t *testing.T) {
 
 	tc.metapilot("wake", tc.Name)
 	tc.awaitCondition("Available=True")
-	tc.MustRemember("kept")
+	tc.AwaitMarker("kept")
 	tc.patch(`{"hibernationSchedule": null}`)
-	tc.Eventually("nothing is left of idleAfter", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("nothing is left of idleAfter", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		_, err := tc.API.FlowcontrolV1().FlowSchemas().Get(ctx, "metapilot-housekeeping", metav1.GetOptions{})
 		state, _ := tc.Field(ctx, "{.status.idle}")
 		return state == "" && apierrors.IsNotFound(err), fmt.Sprint(state, err)

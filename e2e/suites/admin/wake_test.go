@@ -20,11 +20,11 @@ func TestWakeFallsBackOnTheLastReadyTemplate(t *testing.T) {
 	tc.metapilot("hibernate", tc.Name)
 	tc.patch(`{"scheduler": {"extraArgs": [{"name": "v", "value": "1"}]}}`)
 	tc.metapilot("wake", tc.Name)
-	tc.Remember("awake")
+	tc.CreateMarker("awake")
 	tc.awaitCondition("Stalled=True ImagePullFailed")
 	tc.awaitCondition("Available=True")
 	tc.metapilot("join-command", tc.Name)
-	tc.Eventually("the scheduler has its flag", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the scheduler has its flag", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, "kube-scheduler")
 		return len(pods) == 1 && slices.Contains(pods[0].Spec.Containers[0].Args, "--v=1"), fmt.Sprint(len(pods), " pods")
 	})

@@ -52,7 +52,7 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 	}
 
 	source.stop()
-	s.Eventually("the API server's key has expired", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the API server's key has expired", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := hosted.Metapilot(ctx, s, append(adopt, "--dry-run")...)
 		return err == nil && !strings.Contains(out, "was running"), out
 	})
@@ -67,7 +67,7 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 	api := through(source.admin, node)
 	awaitHeartbeat(s, api, worker.Name, adopted)
 	mustReadSecret(s, through(byToken, node))
-	s.Eventually("logs come through the tunnel", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("logs come through the tunnel", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := api.CoreV1().Pods("default").GetLogs("web", &corev1.PodLogOptions{}).DoRaw(ctx)
 		return strings.Contains(string(out), "serving on"), fmt.Sprint(string(out), err)
 	})
@@ -97,16 +97,16 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 
 // awaitJoinConfig waits until the master-operator owns a ConfigMap of kubeadm join, and it has a text.
 func awaitJoinConfig(s *scenario.Scenario, api *kubernetes.Clientset, namespace, name, key, want string) {
-	s.Eventually(name+" is taken over, and has "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually(name+" is taken over, and has "+want, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		m, err := api.CoreV1().ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 		return err == nil && m.Labels["metapilot.io/addon"] == "bootstrap" && strings.Contains(m.Data[key], want), fmt.Sprint(m, err)
 	})
 }
 
 func keepState(s *scenario.Scenario) {
-	s.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
-	s.AlsoAsk("pods.txt", true, "get", "pods", "--all-namespaces")
-	s.AlsoAsk("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=5000")
+	s.AddDiagnostic("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
+	s.AddDiagnostic("pods.txt", true, "get", "pods", "--all-namespaces")
+	s.AddDiagnostic("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=5000")
 }
 
 // overrides writes a file for -f.
@@ -120,7 +120,7 @@ func overrides(s *scenario.Scenario, spec string) string {
 
 func run(s *scenario.Scenario, succeeds bool, want string, args ...string) {
 	s.Helper()
-	ctx, cancel := context.WithTimeout(s.Context(), 2*hosted.Usable)
+	ctx, cancel := context.WithTimeout(s.Context(), 2*hosted.ReadyTimeout)
 	defer cancel()
 	out, err := hosted.Metapilot(ctx, s, args...)
 	if (err == nil) != succeeds || !strings.Contains(out, want) {
@@ -166,7 +166,7 @@ func containerOf(s *scenario.Scenario, api *kubernetes.Clientset) string {
 
 // awaitHeartbeat does not trust the Ready condition alone, which the snapshot has as well.
 func awaitHeartbeat(s *scenario.Scenario, api *kubernetes.Clientset, name string, since time.Time) {
-	s.Eventually("the node reports to the tenant and is Ready", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the node reports to the tenant and is Ready", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		lease, err := api.CoordinationV1().Leases(corev1.NamespaceNodeLease).Get(ctx, name, metav1.GetOptions{})
 		if err != nil || lease.Spec.RenewTime.Time.Before(since) {
 			return false, fmt.Sprint("its Lease is not renewed: ", err)

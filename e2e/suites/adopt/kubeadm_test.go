@@ -95,7 +95,7 @@ func startKubeadmCluster(s *scenario.Scenario) *kubeadmCluster {
 		k.must(os.WriteFile(k.path(name+".conf"), []byte(strings.ReplaceAll(string(text), endpointName, network.HostAddress.String())), 0o600))
 	}
 	k.startComponents()
-	k.Eventually("the API server of the source is ready", hosted.Usable, func(ctx context.Context) (bool, string) {
+	k.Eventually("the API server of the source is ready", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := k.Cluster.KubectlFor(ctx, k.path("super-admin.conf"), "get", "--raw=/readyz").CombinedOutput()
 		return err == nil, string(out)
 	})

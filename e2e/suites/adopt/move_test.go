@@ -51,7 +51,7 @@ func TestExportedTenantIsAdopted(t *testing.T) {
 	run(s, true, "The tenant serves", "adopt", "mover", "--from", dir)
 
 	tc.AwaitReady()
-	tc.MustRemember(<-lastWrite) // with the old kubeconfig, at the old endpoint
+	tc.AwaitMarker(<-lastWrite) // with the old kubeconfig, at the old endpoint
 	mustReadSecret(s, tc.API)
 	if _, err := tc.API.CoreV1().Events("default").Get(t.Context(), "kept", metav1.GetOptions{}); err != nil {
 		t.Errorf("reading the event from its own etcd: %v", err)

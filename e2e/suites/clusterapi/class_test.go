@@ -96,7 +96,7 @@ func TestClusterClassScalesUpWhileItsUpgradeIsQueued(t *testing.T) {
 
 	s.Kubectl("patch", "upgradepolicy/all", "--type=merge", "-p", `{"spec":{"paused":false}}`)
 	await(s, tenant, "{.status.version}", component.DefaultVersion)
-	s.Eventually("a Machine has the new version", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("a Machine has the new version", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", machines, "-o", "jsonpath={.items[*].spec.version}")
 		return strings.Contains(out, component.DefaultVersion), fmt.Sprint(out, err)
 	})

@@ -28,7 +28,7 @@ func condition(name string) string {
 
 func await(s *scenario.Scenario, object, jsonpath, want string) {
 	s.Helper()
-	s.Eventually(fmt.Sprintf("%s of %s is %q", jsonpath, object, want), hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually(fmt.Sprintf("%s of %s is %q", jsonpath, object, want), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", object, "--ignore-not-found", "-o", "jsonpath="+jsonpath)
 		return err == nil && strings.TrimSpace(out) == want, fmt.Sprint(out, err)
 	})

@@ -39,7 +39,7 @@ func TestConfiguration(t *testing.T) {
     - {name: api-audiences, value: two}
 `)
 	nodesAreRestricted(t, tc)
-	s.Eventually("the audit log has the node's request", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the audit log has the node's request", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		log, _ := s.TryKubectl(ctx, "--namespace", tc.Home, "logs", "deployment/kube-apiserver", "-c", "kube-apiserver")
 		return strings.Contains(log, `"username":"system:node:one"`), "no such event"
 	})
@@ -52,7 +52,7 @@ metadata: {name: old, namespace: default}
 	old := kubernetes.NewForConfigOrDie(tc.As("old"))
 	s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "--patch",
 		`{"spec": {"authentication": {"serviceAccountIssuer": "https://issuer.example"}}}`)
-	s.Eventually("the old token sees the new issuer", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the old token sees the new issuer", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		body, _ := old.RESTClient().Get().AbsPath("/.well-known/openid-configuration").DoRaw(ctx)
 		return strings.Contains(string(body), `"issuer":"https://issuer.example"`), string(body)
 	})
@@ -80,7 +80,7 @@ func nodesAreRestricted(t *testing.T, tc *hosted.Tenant) {
 
 func awaitStalledWith(tc *hosted.Tenant, reason, text string) {
 	tc.Helper()
-	tc.Eventually("Stalled with "+reason, hosted.Usable, func(context.Context) (bool, string) {
+	tc.Eventually("Stalled with "+reason, hosted.ReadyTimeout, func(context.Context) (bool, string) {
 		got := tc.Get(`{range .status.conditions[?(@.type=="Stalled")]}{.reason}: {.message}{end}`)
 		return strings.HasPrefix(got, reason) && strings.Contains(got, text), got
 	})

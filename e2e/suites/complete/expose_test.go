@@ -29,7 +29,7 @@ spec:
   workers: {addons: [{name: extra, configMap: extra}]}
 `)
 	await := func(jsonpath, want string) {
-		s.Eventually(jsonpath+" has "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+		s.Eventually(jsonpath+" has "+want, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			out, err := s.TryKubectl(ctx, "get", "tenantcluster", "lb", "-o", "jsonpath="+jsonpath)
 			return strings.Contains(out, want), fmt.Sprint(out, err)
 		})
@@ -39,7 +39,7 @@ spec:
 	address := hosted.NodeAddress(s)
 	status := fmt.Sprintf(`{"status": {"loadBalancer": {"ingress": [{"ip": %q, "ipMode": "Proxy"}]}}}`, address)
 	for _, service := range []string{"konnectivity", "kube-apiserver"} {
-		s.Eventually(service+" gets an address", hosted.Usable, func(ctx context.Context) (bool, string) {
+		s.Eventually(service+" gets an address", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			out, err := s.TryKubectl(ctx, "--namespace", home, "patch", "service", service, "--subresource=status", "-p", status)
 			return err == nil, fmt.Sprint(out, err)
 		})

@@ -13,7 +13,7 @@ import (
 func TestUpgradeToNewestVersions(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tc := hosted.NewOf(s, "newest", component.DefaultVersion, "  encryption: {}\n  apiGateway: {}\n  etcd: {members: 3}")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	prober := hosted.Probe(tc)
 	for _, version := range []string{component.NextVersion, component.NewestVersion} {
 		s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p",
@@ -33,5 +33,5 @@ func TestUpgradeToNewestVersions(t *testing.T) {
 
 	s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":{"etcd":{"version":"v3.6.14"}}}`)
 	awaitUpgradeState(tc, component.NewestVersion+" Preflight blocked by Flags")
-	tc.MustRemember("probe")
+	tc.AwaitMarker("probe")
 }

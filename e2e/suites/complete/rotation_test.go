@@ -26,7 +26,7 @@ func TestEncryptionAndRotation(t *testing.T) {
 	if _, err := tc.API.CoreV1().Secrets("default").Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	prober := hosted.Probe(tc)
 	s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "--patch", `{"spec": {"encryption": {}, "rotation": {"requests": [
 		{"name": "etcd-client-ca", "id": "1"}, {"name": "etcd-peer-ca", "id": "1"}, {"name": "front-proxy-ca", "id": "1"},

@@ -17,7 +17,7 @@ import (
 func TestDedicatedEtcdAndHibernation(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tc := hosted.New(s, "sleepy", "  etcd: {dedicated: [events, leases]}")
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	event := &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{Name: "kept"},
 		InvolvedObject: corev1.ObjectReference{Kind: "ConfigMap", Namespace: "default", Name: "before"},
@@ -45,7 +45,7 @@ func TestDedicatedEtcdAndHibernation(t *testing.T) {
 	patchSleepy(tc, `{"hibernate":null}`)
 	tc.Kubectl("wait", "tenantcluster/sleepy", "--for=condition=ControlPlaneComponentsHealthy", "--timeout=3m")
 	tc.AwaitReady()
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 	if _, err := events.Get(t.Context(), "kept", metav1.GetOptions{}); err != nil {
 		t.Errorf("reading the event after the wake: %v", err)
 	}
@@ -66,7 +66,7 @@ func awaitKeysOf(tc *hosted.Tenant, cluster, resource string) {
 	tc.Helper()
 	tc.Apply(fmt.Sprintf(`{"apiVersion": "metapilot.io/v1alpha1", "kind": "EtcdInspection", "metadata": {"name": %q},
 "spec": {"clusterRef": {"name": %[1]q}}}`, cluster))
-	tc.Eventually(cluster+" stores "+resource, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(cluster+" stores "+resource, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "etcdinspection", cluster, "-o", "jsonpath={.status.resources[*].name}")
 		return strings.Contains(out, resource) && !strings.Contains(out, "configmaps"), fmt.Sprint(out, err)
 	})
@@ -74,7 +74,7 @@ func awaitKeysOf(tc *hosted.Tenant, cluster, resource string) {
 
 func awaitEventsEtcdLimit(tc *hosted.Tenant, limit string) (pod corev1.Pod) {
 	tc.Helper()
-	tc.Eventually("etcd-events runs with "+limit, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcd-events runs with "+limit, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		for _, pod = range tc.Pods(ctx, "etcd-events") {
 			for _, status := range pod.Status.ContainerStatuses {
 				if r := status.Resources; r != nil {

@@ -23,7 +23,7 @@ webhooks:
 
 func awaitUpgradeState(tc *hosted.Tenant, want string) {
 	tc.Helper()
-	tc.Eventually("the upgrade is at "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the upgrade is at "+want, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, "{.status.version} {.status.upgrade.phase} {.status.upgrade.message}")
 		return err == nil && strings.HasPrefix(out, want), fmt.Sprint(out, err)
 	})

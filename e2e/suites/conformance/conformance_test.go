@@ -32,7 +32,7 @@ func TestConformance(t *testing.T) {
 func TestConformanceThroughGateways(t *testing.T) {
 	c := joined.New(scenario.NewOwn(t), component.SelectedVersion(), "  encryption: {}\n  apiGateway: {}\n")
 	c.Kubectl("patch", "etcdcluster", c.Name, "--type=merge", "-p", `{"spec":{"gateway":{}}}`)
-	c.Eventually("every API server uses both gateways", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("every API server uses both gateways", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := c.Pods(ctx, "kube-apiserver")
 		for _, pod := range pods {
 			spec, _ := json.Marshal(pod.Spec)

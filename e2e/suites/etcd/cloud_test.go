@@ -40,7 +40,7 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	tc.awaitRotated("")
 	tc.ApplyInside("{apiVersion: v1, kind: Secret, metadata: {name: token, namespace: default}, stringData: {token: hunter2}}")
 	tc.mustWork("created")
-	tc.Remember("first-key")
+	tc.CreateMarker("first-key")
 	beforeKeyChange := revisionOf(tc.Tenant, "first-key")
 	e.awaitBackedUp(beforeKeyChange)
 

@@ -36,8 +36,8 @@ type etcd struct {
 // newStandalone creates a managed cluster and waits until all members are healthy.
 func newStandalone(s *scenario.Scenario, name string, members int) etcd {
 	s.Helper()
-	s.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
-	s.AlsoAsk("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=20000")
+	s.AddDiagnostic("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
+	s.AddDiagnostic("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=20000")
 	s.Apply(fmt.Sprintf(`
 apiVersion: metapilot.io/v1alpha1
 kind: EtcdCluster

@@ -23,9 +23,9 @@ func TestTenantIsRestoredAfterLosingItsOnlyVolume(t *testing.T) {
 	tc := hosted.New(s, "solo", "")
 	e := etcdOf(tc)
 	e.backUpTo(newVolume(s), "")
-	tc.Remember("kept")
+	tc.CreateMarker("kept")
 	revision := revisionOf(tc, "kept")
-	tc.Remember("undone")
+	tc.CreateMarker("undone")
 	awaitCached := watchConfigMaps(tc)
 	awaitCached("kept undone")
 	e.awaitBackedUp(revisionOf(tc, "undone"))
@@ -44,8 +44,8 @@ func TestTenantIsRestoredAfterLosingItsOnlyVolume(t *testing.T) {
 
 	metapilot(s, "etcd", "restore", "solo", "--revision", fmt.Sprint(revision), "--yes")
 	tc.AwaitReady()
-	tc.MustRemember("kept")
-	tc.Remember("new")
+	tc.AwaitMarker("kept")
+	tc.CreateMarker("new")
 	awaitCached("kept new")
 }
 
@@ -98,7 +98,7 @@ func TestTenantIsRebuiltFromItsLastBackup(t *testing.T) {
 	tc := hosted.New(s, "phoenix", "  deletionPolicy: BackupAndDelete")
 	e, storage := etcdOf(tc), newBucket(s).storage()
 	e.backUpTo(storage, "deltaInterval: 0s")
-	tc.Remember("last")
+	tc.CreateMarker("last")
 	endpoint := tc.Get("{.spec.controlPlaneEndpoint}")
 	s.Kubectl("delete", "tenantcluster", tc.Name, "--timeout=5m")
 	s.Kubectl("delete", "etcdbackup", tc.Name)
@@ -110,8 +110,8 @@ func TestTenantIsRebuiltFromItsLastBackup(t *testing.T) {
 	e.startRestore("rebuild", fmt.Sprintf("backup: {storage: %s}", storage))
 	e.awaitRestored("rebuild")
 	tc.AwaitReady()
-	tc.MustRemember("last")
-	tc.Remember("after")
+	tc.AwaitMarker("last")
+	tc.CreateMarker("after")
 }
 
 // A TenantCluster with a new UID adopts its retained namespace, and one of another namespace cannot.
@@ -119,7 +119,7 @@ func TestTenantAdoptsItsOwnNamespaceOnly(t *testing.T) {
 	t.Parallel()
 	s := scenario.NewOwn(t)
 	tc := hosted.New(s, "kept", "  deletionPolicy: Retain")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	identity := tc.Get("{.spec.identity}")
 	s.Kubectl("delete", "tenantcluster", tc.Name, "--timeout=5m")
 
@@ -133,7 +133,7 @@ func TestTenantAdoptsItsOwnNamespaceOnly(t *testing.T) {
 	if home := tc.Get("{.status.namespace}"); home != tc.Home {
 		t.Errorf("the tenant runs in %s, want %s", home, tc.Home)
 	}
-	tc.MustRemember("probe")
+	tc.AwaitMarker("probe")
 }
 
 // The tenant keeps its data through 1, 3, 5 and 1 members and the replacement of one, and etcd-0 is never restarted.
@@ -142,12 +142,12 @@ func TestTenantScalesAndReplacesAMember(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tc := hosted.New(s, "elastic", "")
 	e := etcdOf(tc)
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	first := e.pod(0).UID
 	scale := func(members int) {
 		e.patch("tenantcluster/elastic", fmt.Sprintf(`{"spec":{"etcd":{"members":%d}}}`, members))
 		e.awaitHealthy(members)
-		tc.MustRemember("probe")
+		tc.AwaitMarker("probe")
 	}
 
 	scale(3)
@@ -173,7 +173,7 @@ func TestTenantRecoversFromNoSpace(t *testing.T) {
 	tc := hosted.New(s, "tight", `  etcd: {extraArgs: [{name: quota-backend-bytes, value: "16777216"}]}`)
 	e := etcdOf(tc)
 	tc.ApplyInside("{apiVersion: v1, kind: Secret, metadata: {name: token, namespace: default}, stringData: {token: hunter2}}")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	mustContain(t, "etcd status", metapilot(s, "etcd", "status", "tight"), "etcd-0", "Leader")
 	mustContain(t, "etcd keys", metapilot(s, "etcd", "keys", "tight", "/registry/configmaps/"), "/registry/configmaps/default/probe")
 	secret := metapilot(s, "etcd", "get", "tight", "/registry/secrets/default/token")
@@ -187,7 +187,7 @@ func TestTenantRecoversFromNoSpace(t *testing.T) {
 	mustContain(t, "etcd inspect", report, "NOSPACE", "Critical")
 	e.patch("tenantcluster/tight", `{"spec":{"etcd":{"extraArgs":null}}}`)
 	tc.AwaitReady()
-	tc.Remember("after-nospace")
+	tc.CreateMarker("after-nospace")
 }
 
 // etcd parses this flag, so the preflight passes, but it refuses to start with it.
@@ -198,11 +198,11 @@ func TestTenantRollsBackABadFlag(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tc := hosted.New(s, "typo", "")
 	e := etcdOf(tc)
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+badFlag+`}}}`)
 	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "RolledBack"), "soon")
 	e.awaitHealthy(1)
-	tc.MustRemember("probe")
+	tc.AwaitMarker("probe")
 	e.patch("tenantcluster/typo", `{"spec":{"etcd":{"extraArgs":null}}}`)
 	tc.AwaitReady()
 }

@@ -50,7 +50,7 @@ func installFlux(s *scenario.Scenario) {
 	s.Kubectl("create", "namespace", home)
 	s.ApplyIn(home, manifests)
 	for _, name := range controllers {
-		s.AlsoAsk(name+".log", false, "--namespace", home, "logs", "deployment/"+name, "--tail=20000")
+		s.AddDiagnostic(name+".log", false, "--namespace", home, "logs", "deployment/"+name, "--tail=20000")
 		s.Kubectl("--namespace", home, "rollout", "status", "deployment/"+name, "--timeout=2m")
 	}
 }

@@ -52,12 +52,12 @@ func TestFluxBringsUpRegions(t *testing.T) {
 	awaitRelease(s, second+"-general-autopilot")
 	mustBeInOrder(s, second+"-general", second+"-general-autopilot")
 	tenant := hosted.In(s, second+"-general", "first")
-	tenant.Remember("probe")
+	tenant.CreateMarker("probe")
 	awaitDecision(tenant)
 	prober := hosted.Probe(tenant)
 	sizeStays(tenant)
 	badCommitIsReverted(r, tenant, file)
-	tenant.MustRemember("probe")
+	tenant.AwaitMarker("probe")
 	prober.MustHaveSeenNoFailure(200)
 }
 
@@ -79,11 +79,11 @@ func (r *repository) begin(region string) (file string) {
 // awaitDecision waits until the scaler has given the tenant a second API server, which it may do only when the region's last release has let it.
 func awaitDecision(tc *hosted.Tenant) {
 	tc.Helper()
-	tc.Eventually("the scaler has decided on two API servers", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the scaler has decided on two API servers", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, "{.spec.sizing}")
 		return err == nil && strings.Contains(out, `"replicas":2`), fmt.Sprint(out, err)
 	})
-	tc.TwoAPIServers()
+	tc.AwaitTwoAPIServers()
 }
 
 // sizeStays has Flux apply the region again and again, also after somebody has changed what Git says, and looks at every version of the tenant meanwhile.

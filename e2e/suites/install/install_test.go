@@ -31,7 +31,7 @@ const upgrading = "Upgrade, roll back, uninstall"
 func TestInstallPageLeavesTenantsAlone(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tenant := hosted.New(s, "kept", "")
-	tenant.Remember("probe")
+	tenant.CreateMarker("probe")
 	before, prober := pods(tenant), hosted.Probe(tenant)
 	untouched := func(after string) {
 		t.Helper()
@@ -61,7 +61,7 @@ func TestInstallPageLeavesTenantsAlone(t *testing.T) {
 
 	p.Run(t, "Install from a checkout")
 	p.Run(t, "The first tenant")
-	s.Eventually("the page's first tenant is Ready", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the page's first tenant is Ready", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "--namespace", "default", "get", "tenantcluster", "first", "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status}`)
 		return err == nil && out == "True", fmt.Sprint(out, err)
 	})

@@ -72,7 +72,7 @@ func (o *outage) logAlerts() {
 // below Kubernetes' default toleration of a lost node.
 func (o *outage) await(what string, try func(context.Context) error) {
 	o.Helper()
-	o.Eventually(what, hosted.Usable, func(ctx context.Context) (bool, string) {
+	o.Eventually(what, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		err := try(ctx)
 		if err != nil {
 			time.Sleep(800 * time.Millisecond)

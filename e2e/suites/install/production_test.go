@@ -64,14 +64,14 @@ func TestProductionGuide(t *testing.T) {
 	}
 
 	p.Run(t, "Test the backup")
-	tenant.Remember("kept")
+	tenant.CreateMarker("kept")
 	if out := p.Run(t, "Practice a restore"); !strings.Contains(out, base64.StdEncoding.EncodeToString([]byte("restored"))) {
 		t.Error("the restore has not brought back the Secret's value")
 	}
-	tenant.MustRemember("kept")
+	tenant.AwaitMarker("kept")
 
 	p.Run(t, "Delete the tenant")
-	s.Eventually("the tenant's namespace is gone", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the tenant's namespace is gone", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		left, err := s.TryKubectl(ctx, "get", "namespace", tenant.Home, "--ignore-not-found", "-o", "name")
 		return err == nil && left == "", fmt.Sprint(left, err)
 	})
@@ -90,7 +90,7 @@ func followProductionGuide(s *scenario.Scenario, p installpage.Page) *hosted.Ten
 	p.Run(s.T, "Prepare the namespace")
 	p.Run(s.T, "Create the tenant")
 	tenant := hosted.In(s, "prod", "shop")
-	tenant.TwoAPIServers()
+	tenant.AwaitTwoAPIServers()
 	tenant.Kubectl("wait", "tenantcluster/shop", "--for=condition=EncryptedAtRest", "--timeout=3m")
 	tenant.Kubectl("wait", "etcdbackup/shop", "--for=condition=CredentialsIncluded", "--timeout=3m")
 	return tenant

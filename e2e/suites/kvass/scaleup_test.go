@@ -60,7 +60,7 @@ func TestScaleUpThroughShardsAndThanos(t *testing.T) {
 	if ok, metrics := isQueried(s.Context(), s); !ok {
 		t.Errorf("the cluster-scaler has fallen back to direct scrapes:\n%s", metrics)
 	}
-	s.Eventually("its pod has the CPU of the next row", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("its pod has the CPU of the next row", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		return slices.ContainsFunc(tc.Pods(ctx, "kube-apiserver"), func(p corev1.Pod) bool {
 			return p.Spec.Containers[0].Resources.Requests.Cpu().MilliValue() >= 250
 		}), "no pod requests 250m"

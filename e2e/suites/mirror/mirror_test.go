@@ -32,8 +32,8 @@ type mirrorScenario struct {
 func newMirrorScenario(t *testing.T) mirrorScenario {
 	t.Parallel()
 	s := mirrorScenario{Scenario: scenario.NewOwn(t)}
-	s.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
-	s.AlsoAsk("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=20000")
+	s.AddDiagnostic("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
+	s.AddDiagnostic("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=20000")
 	for _, name := range []string{"prod", "standby"} {
 		s.Apply(fmt.Sprintf(`
 apiVersion: metapilot.io/v1alpha1

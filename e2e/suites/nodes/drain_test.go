@@ -30,8 +30,8 @@ type drainFixture struct {
 
 func TestDrain(t *testing.T) {
 	s := scenario.NewOwn(t)
-	s.AlsoAsk("nodeoperations.yaml", false, "get", "nodeoperations", drainNamespace, "-o", "yaml")
-	s.AlsoAsk("budgets.txt", true, "get", "poddisruptionbudgets", "--all-namespaces")
+	s.AddDiagnostic("nodeoperations.yaml", false, "get", "nodeoperations", drainNamespace, "-o", "yaml")
+	s.AddDiagnostic("budgets.txt", true, "get", "poddisruptionbudgets", "--all-namespaces")
 	// The only DNS pod stays where it is: the test is about tenants.
 	other := s.Kubectl("get", "pods", "--namespace=kube-system", "-l", "k8s-app=kube-dns", "-o", "jsonpath={.items[0].spec.nodeName}")
 	nodes := strings.Fields(s.Kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}"))
@@ -69,8 +69,8 @@ kind: EtcdCluster
 metadata: {name: store}
 spec: {managed: {version: v3.6.14, members: 3, deletionPolicy: Delete}}`)
 	f := drainFixture{s, hosted.New(s, "solo", "")}
-	f.tenant.Remember("probe")
-	f.tenant.Remember("before")
+	f.tenant.CreateMarker("probe")
+	f.tenant.CreateMarker("before")
 	s.Kubectl("wait", "etcdcluster/store", "--for=condition=Ready", "--timeout=3m")
 	s.Kubectl("uncordon", avoid)
 	return f
@@ -88,13 +88,13 @@ func (f drainFixture) withoutLoss(what, node string, drain func()) {
 	prober.MustHaveSeenNoFailure(100)
 	f.Logf("%s took %s; etcd acknowledged %d writes", what, time.Since(began).Round(time.Second), len(writer.Acked()))
 	for i, member := range members {
-		f.Eventually(fmt.Sprint("member ", i, " has every acknowledged write"), hosted.Usable, func(ctx context.Context) (bool, string) {
+		f.Eventually(fmt.Sprint("member ", i, " has every acknowledged write"), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			lost, err := writer.Lost(ctx, member)
 			return err == nil && len(lost) == 0 && len(writer.Acked()) > 0, fmt.Sprintf("%d lost, error %v", len(lost), err)
 		})
 		member.Close()
 	}
-	f.tenant.MustRemember("before")
+	f.tenant.AwaitMarker("before")
 	left, err := f.Client.CoreV1().Pods("").List(f.Context(), metav1.ListOptions{
 		LabelSelector: drainedPods, FieldSelector: "spec.nodeName=" + node,
 	})
@@ -147,7 +147,7 @@ func (f drainFixture) followDrains() {
 		cleanUpDrain(f.Scenario, []string{"rollout", "undo", "deployment/master-operator", drainNamespace})
 	})
 	f.Kubectl("rollout", "status", "deployment/master-operator", drainNamespace, "--timeout=3m")
-	f.Eventually("the single pods have budgets", hosted.Usable, func(ctx context.Context) (bool, string) {
+	f.Eventually("the single pods have budgets", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		budgets, err := f.Client.PolicyV1().PodDisruptionBudgets(f.tenant.Home).List(ctx, metav1.ListOptions{})
 		return err == nil && len(budgets.Items) == 2, fmt.Sprint(err)
 	})

@@ -84,7 +84,7 @@ func startGroup(s *scenario.Scenario, manifest string, memory int64, images ...s
 // awaitOnlyPod waits until a workload has one pod, which is ready and has at least that memory, and returns its node.
 func awaitOnlyPod(s *scenario.Scenario, app string, mebibytes int64) (node string) {
 	s.Helper()
-	s.Eventually(fmt.Sprintf("%s runs with %d MiB", app, mebibytes), 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually(fmt.Sprintf("%s runs with %d MiB", app, mebibytes), 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods, err := s.Client.CoreV1().Pods(s.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "app=" + app, Limit: 10})
 		if err != nil || len(pods.Items) != 1 {
 			return false, fmt.Sprint("not one pod; ", err)
@@ -99,7 +99,7 @@ func awaitOnlyPod(s *scenario.Scenario, app string, mebibytes int64) (node strin
 
 func awaitNodeGroup(s *scenario.Scenario, want string) {
 	s.Helper()
-	s.Eventually("the NodeGroup reports "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the NodeGroup reports "+want, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "-n", install.Namespace, "get", "nodegroup/e2e", "-o",
 			`jsonpath={range .status.conditions[?(@.type=="Ready")]}{.message}{end}`)
 		return out == want, fmt.Sprint(out, err)
@@ -135,7 +135,7 @@ func TestRescueGetsANewNodeAndScaleInReturnsOne(t *testing.T) {
 	if node := awaitOnlyPod(s, "neighbor", 16); node != second {
 		t.Errorf("the neighbor runs on %s, want %s", node, second)
 	}
-	s.Eventually("the machine of "+first+" is off", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the machine of "+first+" is off", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		_, err := s.Cluster.InNode(ctx, first, "true")
 		return err != nil, "it still runs"
 	})

@@ -41,13 +41,13 @@ func TestBesideKarpenter(t *testing.T) {
 		}
 		cleanUpDrain(s, []string{"delete", "nodegroup/e2e", drainNamespace})
 	})
-	s.Eventually("Karpenter adds a node for the headroom", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("Karpenter adds a node for the headroom", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", "pods", drainNamespace, "-l", "metapilot.io/placeholder=headroom")
 		return strings.Contains(out, "Running"), fmt.Sprint(out, err)
 	})
 	patchGroup(s, `{"headroom": null, "packing": {"mode": "Auto"}}`)
 	tc := hosted.New(s, "solo", onPackedGroup)
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 
 	// All requests fit on the hot node, so only the group's placeholder makes Karpenter add another.
 	relieve(s)
@@ -56,7 +56,7 @@ func TestBesideKarpenter(t *testing.T) {
 	// Karpenter's finalizer drains a deleted node, and its machine then goes with the only etcd member's volume.
 	node, prober := tc.Pods(t.Context(), "etcd")[0].Spec.NodeName, hosted.Probe(tc)
 	s.Kubectl("delete", "node", node, "--timeout="+drainTimeout.String())
-	s.Eventually("the machine of "+node+" is off", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the machine of "+node+" is off", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		_, err := s.Cluster.InNode(ctx, node, "true")
 		return err != nil, "it still runs"
 	})
@@ -64,8 +64,8 @@ func TestBesideKarpenter(t *testing.T) {
 		out, err := s.TryKubectl(ctx, "get", "nodeoperation/follow-"+node, drainNamespace, "--ignore-not-found", "-o", "wide")
 		return err == nil && out == "", fmt.Sprint(out, err)
 	})
-	tc.MustRemember("probe")
-	tc.Remember("after")
+	tc.AwaitMarker("probe")
+	tc.CreateMarker("after")
 	prober.MustHaveSeenNoFailure(100)
 	s.Kubectl("delete", "tenantclusters", "--all", "--timeout=3m") // While their nodes exist.
 }

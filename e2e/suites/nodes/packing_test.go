@@ -92,7 +92,7 @@ func TestPacking(t *testing.T) {
 		s.Kubectl("cordon", nodes[1-i].Name)
 		tenants = append(tenants, hosted.New(s, name, onPackedGroup))
 		s.Kubectl("uncordon", nodes[1-i].Name)
-		tenants[i].Remember("probe")
+		tenants[i].CreateMarker("probe")
 		s.Apply(fmt.Sprintf(hastyScaler, name))
 	}
 
@@ -198,7 +198,7 @@ func rescue(tc *hosted.Tenant, full string) {
 	if _, err := load.Storm(ctx, tc.Config, load.Etcd, 8); err != nil {
 		tc.Fatal(err)
 	}
-	tc.Eventually("the killed etcd member runs on the full node with more memory", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the killed etcd member runs on the full node with more memory", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, "etcd")
 		out, _ := hosted.Metapilot(ctx, tc.Scenario, "records", tc.Name)
 		return len(pods) == 1 && pods[0].Spec.NodeName == full && scenario.Ready(&pods[0]) && strings.Contains(out, "OOM") &&

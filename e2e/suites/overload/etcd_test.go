@@ -17,7 +17,7 @@ import (
 func TestEtcdGateway(t *testing.T) {
 	s := scenario.New(t)
 	tc := hosted.New(s, "limited", "")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	prober := hosted.Probe(tc)
 	qos := func(args ...string) {
 		if out, err := hosted.Metapilot(t.Context(), s, append([]string{"etcd", "qos"}, args...)...); err != nil {
@@ -37,7 +37,7 @@ func TestEtcdGateway(t *testing.T) {
 	for _, replica := range strings.Fields(replicas) {
 		name, _, _ := strings.Cut(replica, "/")
 		s.Kubectl("--namespace", tc.Home, "delete", "pod", name, "--grace-period=0", "--force")
-		s.Eventually("a new replica has the rules", hosted.Usable, func(context.Context) (bool, string) {
+		s.Eventually("a new replica has the rules", hosted.ReadyTimeout, func(context.Context) (bool, string) {
 			got := s.Kubectl("get", "etcdcluster", tc.Name, "-o=jsonpath={.status.gateway.phase} {.status.gateway.replicas[*].name}")
 			return strings.HasPrefix(got, "Ready") && !strings.Contains(got, name), got
 		})
@@ -46,7 +46,7 @@ func TestEtcdGateway(t *testing.T) {
 
 	s.Kubectl("patch", "etcdcluster", tc.Name, "--type=merge", "--patch", `{"spec": {"gateway": null}}`)
 	awaitEtcdGateway(tc, "Disabled")
-	s.Eventually("the gateway is gone", hosted.Usable, func(context.Context) (bool, string) {
+	s.Eventually("the gateway is gone", hosted.ReadyTimeout, func(context.Context) (bool, string) {
 		left := etcdGatewayPods(tc)
 		return left == "", left
 	})
@@ -61,7 +61,7 @@ func etcdGatewayPods(tc *hosted.Tenant) string {
 
 func awaitEtcdGateway(tc *hosted.Tenant, reason string) {
 	tc.Helper()
-	tc.Eventually("EtcdGatewayReady has the reason "+reason, hosted.Usable, func(context.Context) (bool, string) {
+	tc.Eventually("EtcdGatewayReady has the reason "+reason, hosted.ReadyTimeout, func(context.Context) (bool, string) {
 		got := tc.Get(`{range .status.conditions[?(@.type=="EtcdGatewayReady")]}{.reason}: {.message}{end}`)
 		return strings.HasPrefix(got, reason), got
 	})
@@ -69,7 +69,7 @@ func awaitEtcdGateway(tc *hosted.Tenant, reason string) {
 
 func awaitLimitedEvents(tc *hosted.Tenant) {
 	tc.Helper()
-	tc.Eventually("events are limited", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("events are limited", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		event := &corev1.Event{
 			ObjectMeta: metav1.ObjectMeta{GenerateName: "flood-"}, InvolvedObject: corev1.ObjectReference{Namespace: "default"},
 		}

@@ -69,7 +69,7 @@ spec: {mode: {up: "Off"}, defaults: {listStorms: {mode: Auto}}}
 	}
 	config := tc.As("storm")
 	config.UserAgent = "careless/1.0"
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	bystander := hosted.Probe(tc)
 	lists, err := load.Storm(t.Context(), config, load.EtcdScan, 8)
 	if err != nil {
@@ -97,7 +97,7 @@ spec: {mode: {up: "Off"}, defaults: {listStorms: {mode: Auto}}}
 }
 
 func awaitVerifiedRule(s *scenario.Scenario) (record v1alpha1.ScalingRecord) {
-	s.Eventually("a rule is applied and its effect is recorded", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("a rule is applied and its effect is recorded", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", "scalingrecords", "-l", v1alpha1.ComponentLabel+"="+v1alpha1.APIGatewayComponent, "-o", "json")
 		var list v1alpha1.ScalingRecordList
 		if err != nil || json.Unmarshal([]byte(out), &list) != nil {
@@ -122,7 +122,7 @@ kind: ConfigMap
 metadata: {name: tke-request-match-config, namespace: kube-system}
 data: {readcache: '{"rules":[{"resource":"pods"}]}', skiplimit: '{"rules":[{"resource":"Pods"}]}'}
 `)
-	s.Eventually("the ConfigMap applies, and its error is in the status", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the ConfigMap applies, and its error is in the status", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		_, err := tc.API.CoreV1().Pods("").List(ctx, metav1.ListOptions{})
 		metrics, _ := tc.API.RESTClient().Get().AbsPath("/metrics").DoRaw(ctx)
 		const counter = "\nlist_reset_resource_version_zero_events_total "
@@ -137,7 +137,7 @@ data: {readcache: '{"rules":[{"resource":"pods"}]}', skiplimit: '{"rules":[{"res
 	tc.Kill(tc.Pods(t.Context(), "etcd")...)
 	s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p",
 		`{"spec":{"apiGateway":{"rules":[{"name":"manual","action":"Limit","resource":"events","maxInFlight":1}]}}}`)
-	s.Eventually("the gateway has the rule", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the gateway has the rule", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := hosted.Metapilot(ctx, s, "top", "clients", tc.Name)
 		return err == nil && strings.Contains(out, "rules/manual"), fmt.Sprint(out, err)
 	})

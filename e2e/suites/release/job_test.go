@@ -85,7 +85,7 @@ func (c cli) expect(s *scenario.Scenario, text string, args ...string) {
 func rescueAndExplain(s *scenario.Scenario, metapilot cli) {
 	s.Helper()
 	s.Apply(workload)
-	s.Eventually("the workload runs with enough memory", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the workload runs with enough memory", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods, err := s.Client.CoreV1().Pods(s.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "app=cache"})
 		if err != nil || len(pods.Items) != 1 {
 			return false, fmt.Sprintf("not exactly one pod (%v)", err)

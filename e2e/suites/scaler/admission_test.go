@@ -76,7 +76,7 @@ func (tc scaled) applyAs(manifest string, flags ...string) {
 // range of MiB.
 func (tc scaled) awaitPod(name string, least, most int64) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprintf("%s is ready with %d to %d MiB", name, least, most), hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprintf("%s is ready with %d to %d MiB", name, least, most), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods, err := tc.Client.CoreV1().Pods(tc.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "app=app", Limit: 10})
 		if err != nil {
 			return false, err.Error()
@@ -98,7 +98,7 @@ func (tc scaled) awaitPod(name string, least, most int64) {
 // awaitStalled waits until the ClusterScaler is stalled with a message that has the text, or is not if that is empty.
 func (tc scaled) awaitStalled(text string) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprintf("Stalled says %q", text), hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprintf("Stalled says %q", text), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "clusterscaler", tc.Name, "-o",
 			`jsonpath={range .status.conditions[?(@.type=="Stalled")]}{.status} {.message}{end}`)
 		stalled := strings.HasPrefix(out, "True") && strings.Contains(out, text)
@@ -154,13 +154,13 @@ func TestApplyResetsSize(t *testing.T) {
 	tc.awaitPod("main", 96, 512)
 	rescues := len(tc.carriedOut(t.Context(), "app"))
 	tc.applyAs(deploymentOf("main", `hog, "71"`, small))
-	tc.Eventually("it is rescued again", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("it is rescued again", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.carriedOut(ctx, "app")
 		return len(all) > rescues, words(all)
 	})
 	tc.awaitPod("main", 96, 512)
 	tc.applyAs(deploymentOf("main", `hog, "71"`, ""))
-	tc.Eventually("the size is restored", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the size is restored", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.records(ctx, "app")
 		return slices.ContainsFunc(all, func(r v1alpha1.ScalingRecord) bool { return r.Spec.Source == "restore" }), words(all)
 	})
@@ -185,7 +185,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: app}, maxRe
 func TestTenantUnderQuota(t *testing.T) {
 	t.Parallel()
 	tc := newScaled(t, "capped", "")
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	etcd := tc.Pods(t.Context(), "etcd")[0]
 	used := int64(0)
 	for _, component := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
@@ -217,11 +217,11 @@ func TestTenantUnderQuota(t *testing.T) {
 	}
 	tc.ApplyIn(etcd.Namespace, fmt.Sprintf(memoryQuota, 4*used))
 	tc.awaitStalled("")
-	tc.Eventually("etcd is rescued", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcd is rescued", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.carriedOut(ctx, "etcd")
 		return len(all) > 1, words(all)
 	})
 	tc.mustBeAsDecided()
 	tc.AwaitReady()
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 }

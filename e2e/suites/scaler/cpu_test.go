@@ -85,7 +85,7 @@ func TestFloodIsToldAndNotFed(t *testing.T) {
 	t.Parallel() // with those that stop no program
 	tc := newSettled(t, "flooded", "")
 	tc.Apply(fmt.Sprintf(roomy, tc.Name)) // a new one uses nearly all that it has, and nobody could say that it has some to spare
-	tc.Eventually("the API server has room", hosted.Usable, func(ctx context.Context) (bool, string) { return tc.hasCPU(ctx), words(tc.givenCPU(ctx)) })
+	tc.Eventually("the API server has room", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) { return tc.hasCPU(ctx), words(tc.givenCPU(ctx)) })
 	tc.ApplyInside(crawler)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -93,9 +93,9 @@ func TestFloodIsToldAndNotFed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tc.Eventually("SeatsFull is told", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("SeatsFull is told", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		says := tc.causes(ctx, server)
-		told := fmt.Sprintf("%d waited, %d were turned away, %d failed; causes: %s", told.Waited.Load(), told.Away.Load(), told.Failed.Load(), says)
+		told := fmt.Sprintf("%d waited, %d were turned away, %d failed; causes: %s", told.TimedOut.Load(), told.Rejected.Load(), told.Failed.Load(), says)
 		return strings.Contains(says, "SeatsFull: requests are queued or rejected with 429 because of the concurrency limit of "+
 			"priority level crawlers (FlowSchema crawler); CPU is not the bottleneck"), told
 	})
@@ -108,7 +108,7 @@ func TestFloodIsToldAndNotFed(t *testing.T) {
 		t.Error("the API server was boosted in the flood")
 	}
 	stop()
-	tc.Eventually("without the flood, the API server gets the CPU", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("without the flood, the API server gets the CPU", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		return tc.isBoosted(ctx), tc.causes(ctx, server)
 	})
 }
@@ -121,13 +121,13 @@ func TestBusyAPIServerGetsCPUInPlace(t *testing.T) {
 	t.Parallel() // with those that stop no program
 	tc := newSettled(t, "busy", "")
 	tc.Apply(fmt.Sprintf(measured, tc.Name))
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	before := tc.onlyPod(t.Context(), server)
 	var all []*hosted.Prober
 	for range probers {
 		all = append(all, hosted.Probe(tc.Tenant))
 	}
-	tc.Eventually("the API server has more CPU", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the API server has more CPU", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		return tc.isBoosted(ctx), tc.causes(ctx, server)
 	})
 	for _, p := range all {
@@ -206,7 +206,7 @@ func errorWords(err error) string {
 // awaitEvent waits until people are told of a cause, on the ClusterScaler and on its tenant.
 func (tc scaled) awaitEvent(reason, kind string) {
 	tc.Helper()
-	tc.Eventually("an event "+reason+" on ClusterScaler and TenantCluster", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("an event "+reason+" on ClusterScaler and TenantCluster", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "events", "--field-selector", "reason="+reason+",type="+kind, "-o", "jsonpath={.items[*].involvedObject.kind}")
 		return strings.Contains(out, "ClusterScaler") && strings.Contains(out, "TenantCluster"), out + errorWords(err)
 	})

@@ -19,17 +19,17 @@ func TestStormIsSurvived(t *testing.T) {
 	// This test is about OOM kills, and memory pressure could raise a limit before the first one.
 	tc.Kubectl("patch", "clusterscaler", tc.Name, "--type=merge", "--patch",
 		`{"spec": {"components": [{"name": "etcd", "sources": {"pressure": {"enabled": false}}}]}}`)
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	tc.fill()
 	stop, told := tc.storm()
 	tc.awaitGrowth()
-	tc.Eventually("the storm is answered and kills nothing any more", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the storm is answered and kills nothing any more", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := hosted.Metapilot(ctx, tc.Scenario, "records", tc.Name)
 		return tc.quiet(ctx) && told.Answered.Load() > clients, fmt.Sprint(told.Answered.Load(), " answers\n", out, err)
 	})
 	stop()
 	tc.AwaitReady()
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 	tc.mustBeAsDecided()
 	for _, p := range tc.Pods(t.Context(), "etcd") {
 		// A kill that coincides with a resize causes no scale-up of its own.
@@ -89,12 +89,12 @@ func TestProgramsDieBetweenKillAndMending(t *testing.T) {
 // While nothing of Metapilot runs, etcd is killed until Kubernetes only starts it after a pause: then it is mended by another pod, with its data.
 func TestCrashLoopIsEnded(t *testing.T) {
 	tc := newScaled(t, "looping", "")
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	tc.fill()
 	before := tc.Pods(t.Context(), "etcd")[0].UID
 	stop, _ := tc.storm()
 	hosted.Without(tc.Scenario, hosted.Programs, func() {
-		tc.Eventually("etcd waits in back-off", hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually("etcd waits in back-off", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			out, err := tc.TryKubectl(ctx, "--namespace", tc.Home, "get", "pod", "etcd-0", "-o", "jsonpath={.status.containerStatuses[0].state}")
 			return err == nil && strings.Contains(out, "CrashLoopBackOff"), fmt.Sprint(out, err)
 		})
@@ -102,7 +102,7 @@ func TestCrashLoopIsEnded(t *testing.T) {
 	tc.awaitGrowth()
 	stop()
 	tc.AwaitReady()
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 	tc.mustBeAsDecided()
 	if after := tc.Pods(t.Context(), "etcd")[0].UID; after == before {
 		t.Log("the pod was not replaced: its container ran again when the programs were back")
@@ -175,7 +175,7 @@ func TestMetaAPIServerDies(t *testing.T) {
 			}
 		}
 	}
-	tc.Eventually("the meta cluster is ready again", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the meta cluster is ready again", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		status, err := tc.Cluster.Status(ctx)
 		return err == nil && len(status.Unready) == 0, fmt.Sprintf("%v %q", err, status.Unready)
 	})
@@ -232,7 +232,7 @@ func TestInfeasibleAndDeferredAreShown(t *testing.T) {
 
 func (tc scaled) awaitUnsized(why string) {
 	tc.Helper()
-	tc.Eventually("the TenantCluster's SizeApplied says "+why, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the TenantCluster's SizeApplied says "+why, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, `{range .status.conditions[?(@.type=="SizeApplied")]}{.status} {.message}{end}`)
 		done := why == "" && strings.HasPrefix(out, "True") || why != "" && strings.HasPrefix(out, "False") && strings.Contains(out, why)
 		return err == nil && done, fmt.Sprint(out, err)
@@ -271,7 +271,7 @@ spec:
 // All three members are killed before anybody helps: they end at one size, with their data.
 func TestThreeMembersAreKilled(t *testing.T) {
 	tc := newScaled(t, "triple", "  etcd: {members: 3}")
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	tc.fill()
 	stop, _ := tc.storm()
 	hosted.Without(tc.Scenario, []string{hosted.ClusterScaler}, func() {
@@ -282,6 +282,6 @@ func TestThreeMembersAreKilled(t *testing.T) {
 	tc.awaitGrowth()
 	stop()
 	tc.AwaitReady()
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 	tc.mustBeAsDecided()
 }

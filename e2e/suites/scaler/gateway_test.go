@@ -85,7 +85,7 @@ func (tc scaled) exhaustGateway(ctx context.Context) {
 			break
 		}
 	}
-	tc.Eventually("the gateway is scaled up", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the gateway is scaled up", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		return len(tc.carriedOut(ctx, apiGateway)) > 0, podWords(tc.Pods(ctx, "kube-apiserver"))
 	})
 }
@@ -93,7 +93,7 @@ func (tc scaled) exhaustGateway(ctx context.Context) {
 // awaitGatewayLimit waits for a ready pod whose gateway runs with at least a memory limit.
 func (tc scaled) awaitGatewayLimit(least int64) (found corev1.Pod) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprintf("the gateway runs with %d MiB", least>>20), hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprintf("the gateway runs with %d MiB", least>>20), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, "kube-apiserver")
 		i := slices.IndexFunc(pods, func(p corev1.Pod) bool {
 			s := podresize.Status(&p, apiGateway)

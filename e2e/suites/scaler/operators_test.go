@@ -102,7 +102,7 @@ func hasMoreMemory(pod *corev1.Pod) bool {
 
 func (cp otherControlPlane) awaitPod(what string, condition func(*corev1.Pod) bool) (pod *corev1.Pod) {
 	cp.Helper()
-	cp.Eventually(what, hosted.Usable, func(ctx context.Context) (bool, string) {
+	cp.Eventually(what, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods, err := cp.Client.CoreV1().Pods(cp.Namespace).List(ctx, metav1.ListOptions{})
 		if err := errors.Join(err, cp.reconcile(ctx)); err != nil {
 			return false, err.Error()

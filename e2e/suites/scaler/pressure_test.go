@@ -36,7 +36,7 @@ spec:
 	defer stop()
 	go wait.UntilWithContext(ctx, func(ctx context.Context) { _, _ = w.Squeeze(ctx, address), w.Read(ctx, address) }, 100*time.Millisecond)
 
-	tc.Eventually("a rescue is verified", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("a rescue is verified", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.carriedOut(ctx, "cache")
 		return len(all) > 0 && all[0].Status.Phase == v1alpha1.PhaseVerified, words(all)
 	})
@@ -44,7 +44,7 @@ spec:
 	if first.Source != "pressure" || len(first.Kills) > 0 || first.To.Limits.Memory.Value() != 640<<20 {
 		t.Errorf("source %s, kills %v, limit %s; want pressure, none and 640Mi", first.Source, first.Kills, first.To.Limits.Memory)
 	}
-	tc.Eventually("the file is served from memory", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the file is served from memory", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		err := w.Read(ctx, address)
 		return err == nil, fmt.Sprint(err)
 	})

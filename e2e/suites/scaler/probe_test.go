@@ -52,7 +52,7 @@ func TestProbeFailureWithoutMetricsLowersNothing(t *testing.T) {
 // awaitProbe waits until asking the tenant from outside shows what is wanted.
 func (tc scaled) awaitProbe(state v1alpha1.ProbeState) {
 	tc.Helper()
-	tc.Eventually("the probe: "+string(state), hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the probe: "+string(state), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "clusterscaler", tc.Name, "-o", "jsonpath={.status.probe.state} {.status.probe.says}")
 		return err == nil && strings.HasPrefix(out, string(state)+" "), fmt.Sprint(out, err)
 	})

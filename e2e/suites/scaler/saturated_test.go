@@ -54,7 +54,7 @@ func TestShrunkTenantKeepsItsLeasesOnASaturatedNode(t *testing.T) {
 
 	old := tc.onlyPod(t.Context(), server).UID
 	tc.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":{"apiServer":{"extraArgs":[{"name":"event-ttl","value":"2h"}]}}}`)
-	tc.Eventually("another API server has taken over", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("another API server has taken over", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, server)
 		return len(pods) == 1 && pods[0].UID != old && scenario.Ready(&pods[0]), podWords(pods)
 	})
@@ -74,7 +74,7 @@ func TestShrunkTenantKeepsItsLeasesOnASaturatedNode(t *testing.T) {
 
 func (tc scaled) awaitServerCPU(wanted func(millicores int64) bool) {
 	tc.Helper()
-	tc.Eventually("the API server has the expected CPU request", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the API server has the expected CPU request", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		has := cpu(tc.onlyPod(ctx, server))
 		return wanted(has.MilliValue()), has.String() + "\n" + words(tc.records(ctx, server))
 	})
@@ -101,7 +101,7 @@ func (tc scaled) awaitRenewals(after time.Duration) {
 	tc.Helper()
 	due := time.Now().Add(after)
 	for _, name := range leaseNames {
-		tc.Eventually("Lease "+name+" is renewed", after+hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually("Lease "+name+" is renewed", after+hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			lease, err := tc.API.CoordinationV1().Leases(metav1.NamespaceSystem).Get(ctx, name, metav1.GetOptions{})
 			return err == nil && lease.Spec.RenewTime.After(due), fmt.Sprint(err)
 		})

@@ -56,7 +56,7 @@ kind: ClusterScaler
 metadata: {name: %s}
 spec: {}
 `, name))
-	tc.Eventually("the ClusterScaler watches it", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the ClusterScaler watches it", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "clusterscaler", name, "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].message}`)
 		return err == nil && out == "managing 4 components", fmt.Sprint(out, err)
 	})
@@ -85,7 +85,7 @@ func (tc scaled) fill() {
 }
 
 // storm goes on until what it returns is called, and then tells.
-func (tc scaled) storm() (stop func(), told *load.Told) {
+func (tc scaled) storm() (stop func(), told *load.StormCounts) {
 	tc.Helper()
 	ctx, cancel := context.WithCancel(tc.Context())
 	told, err := load.Storm(ctx, tc.Config, load.Etcd, clients)
@@ -125,7 +125,7 @@ func (tc scaled) carriedOut(ctx context.Context, component string) []v1alpha1.Sc
 // awaitGrowth waits until a decision has taken effect.
 func (tc scaled) awaitGrowth() {
 	tc.Helper()
-	tc.Eventually("etcd has grown", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcd has grown", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.carriedOut(ctx, "etcd")
 		return slices.ContainsFunc(all, func(r v1alpha1.ScalingRecord) bool { return r.Status.EffectiveAt != nil }), words(all)
 	})
@@ -134,7 +134,7 @@ func (tc scaled) awaitGrowth() {
 // mustBeAsDecided: every pod has the size of the last decision, and no decision was made twice.
 func (tc scaled) mustBeAsDecided() {
 	tc.Helper()
-	tc.Eventually("the pods of etcd have the size of the last decision", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the pods of etcd have the size of the last decision", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.carriedOut(ctx, "etcd")
 		if len(all) == 0 {
 			return false, "nothing was decided"
@@ -179,7 +179,7 @@ func words(records []v1alpha1.ScalingRecord) string {
 // awaitKill waits until a member of etcd was killed.
 func (tc scaled) awaitKill(member string) {
 	tc.Helper()
-	tc.Eventually(member+" was OOM-killed", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(member+" was OOM-killed", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		for _, p := range tc.Pods(ctx, "etcd") {
 			if p.Name != member {
 				continue
@@ -199,7 +199,7 @@ func (tc scaled) awaitKill(member string) {
 // awaitHold waits for a change that a guard holds, and returns why.
 func (tc scaled) awaitHold(component, guard string) (says string) {
 	tc.Helper()
-	tc.Eventually("a change of "+component+" is held by "+guard, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("a change of "+component+" is held by "+guard, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "clusterscaler", tc.Name, "-o",
 			fmt.Sprintf(`jsonpath={range .status.components[?(@.name==%q)]}{.held.guard} {.held.reason}{end}`, component))
 		held, why, _ := strings.Cut(out, " ")

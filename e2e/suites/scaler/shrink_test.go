@@ -31,7 +31,7 @@ spec:
 func TestIdleTenantIsLoweredAndSurvivesAStorm(t *testing.T) {
 	tc := newSettled(t, "idle", "")
 	pods := tc.Identities()
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	prober := hosted.Probe(tc.Tenant)
 	tc.Apply(fmt.Sprintf(shrinking, "idle"))
 	var down []v1alpha1.ScalingRecord
@@ -84,7 +84,7 @@ spec:
 func TestRequestsFollowWhatIsNeeded(t *testing.T) {
 	tc := newScaled(t, "calm", "")
 	pods := tc.Identities()
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	prober := hosted.Probe(tc.Tenant)
 	tc.Apply(fmt.Sprintf(following, "calm"))
 	var done v1alpha1.ScalingRecord

@@ -49,7 +49,7 @@ func TestPlainDeploymentIsSaved(t *testing.T) {
 	t.Parallel() // with those that stop no program
 	s := scenario.New(t)
 	s.Apply(mayScale + hungry)
-	s.Eventually("a pod lives", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("a pod lives", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods, err := s.Client.CoreV1().Pods(s.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "app=hungry", Limit: 10})
 		if err != nil {
 			return false, err.Error()
@@ -102,7 +102,7 @@ func TestThrottledDeploymentGetsALargerLimit(t *testing.T) {
 	tc := scaled{&hosted.Tenant{Scenario: scenario.New(t), Name: "plain"}}
 	t.Cleanup(tc.tellOfFailure)
 	tc.Apply(mayScale + heldBack)
-	tc.Eventually("it has been given a larger CPU limit", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("it has been given a larger CPU limit", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		all := tc.carriedOut(ctx, "spinning")
 		return len(all) > 0 && all[0].Status.EffectiveAt != nil, words(all) + tc.causes(ctx, "spinning")
 	})

@@ -34,7 +34,7 @@ func TestTenantsHaveOneWriterThroughAFailoverAndAMove(t *testing.T) {
 		s := scenario.NewOwn(t)
 		moving, staying := newScaled(s, "moving"), newScaled(s, "staying")
 		writes := recordWrites(s, moving, staying)
-		staying.Remember("probe")
+		staying.CreateMarker("probe")
 		prober := hosted.Probe(staying)
 
 		assign(moving, "a")
@@ -46,7 +46,7 @@ func TestTenantsHaveOneWriterThroughAFailoverAndAMove(t *testing.T) {
 		killed, unaffected := leaders(s, "a"), leaders(s, "b")
 		kill(s, killed)
 		resize(moving, staying)
-		s.Eventually("shard a has new leaders", hosted.Usable, func(context.Context) (bool, string) {
+		s.Eventually("shard a has new leaders", hosted.ReadyTimeout, func(context.Context) (bool, string) {
 			now := leaders(s, "a")
 			return !slices.ContainsFunc(now, func(id string) bool { return id == "" || slices.Contains(killed, id) }), fmt.Sprint(now)
 		})
@@ -106,7 +106,7 @@ func newScaled(s *scenario.Scenario, name string) *hosted.Tenant {
 	s.Helper()
 	tc := hosted.New(s, name, "")
 	s.Apply(fmt.Sprintf("{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: %s}, spec: {}}", name))
-	s.Eventually("the ClusterScaler manages "+name, hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("the ClusterScaler manages "+name, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", "clusterscaler", name, "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].message}`)
 		return err == nil && out == "managing 4 components", fmt.Sprint(out, err)
 	})
@@ -130,7 +130,7 @@ func holder(ctx context.Context, s *scenario.Scenario, name string) string {
 func awaitClaims(tc *hosted.Tenant, shard string) {
 	tc.Helper()
 	for _, controller := range hosted.Programs {
-		tc.Eventually(fmt.Sprintf("shard %s of the %s has %s", shard, controller, tc.Name), hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually(fmt.Sprintf("shard %s of the %s has %s", shard, controller, tc.Name), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			got := holder(ctx, tc.Scenario, controller+"."+tc.Namespace+"."+tc.Name)
 			return got == shardlease.ForShard(controller, shard), "the claim's holder is " + got
 		})
@@ -178,7 +178,7 @@ func resize(tenants ...*hosted.Tenant) {
 		}
 	}
 	for i, tc := range tenants {
-		tc.Eventually(fmt.Sprintf("the etcd of %s has %d MiB", tc.Name, wanted[i]), hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually(fmt.Sprintf("the etcd of %s has %d MiB", tc.Name, wanted[i]), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			got := etcdLimitMiB(ctx, tc)
 			return got >= wanted[i], fmt.Sprintf("it has %d MiB", got)
 		})

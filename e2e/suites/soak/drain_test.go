@@ -49,7 +49,7 @@ func (tc *tenant) nodeToDrain(ctx context.Context) (string, error) {
 
 func (tc *tenant) tryDrain(ctx context.Context, node string) (cancelled bool, err error) {
 	defer func() { // Also after a failure, for the next attempt.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hosted.Usable)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hosted.ReadyTimeout)
 		defer cancel()
 		err = errors.Join(err, tc.kubectl(ctx, "delete", "nodeoperation/soak", "--namespace", install.Namespace, "--ignore-not-found"),
 			tc.kubectl(ctx, "uncordon", node))

@@ -81,7 +81,7 @@ func (tc *tenant) killNode(ctx context.Context, _ soak.Operation) error {
 
 func (tc *tenant) withoutNode(ctx context.Context, name string, do func() error) error {
 	interrupted := steps(func() error { return tc.StopAndWait(ctx, name) }, do)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout.Scale(hosted.Usable)) // The next attempt needs the node.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout.Scale(hosted.ReadyTimeout)) // The next attempt needs the node.
 	defer cancel()
 	return errors.Join(interrupted, tc.Scenario.Cluster.Start(name), retry(ctx, "node "+name, func() error {
 		if err := tc.LetPodsReachFrom(name, tc.fleet.s3Address()); err != nil {

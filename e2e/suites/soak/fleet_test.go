@@ -131,8 +131,8 @@ func (f *fleet) startS3(s *scenario.Scenario) {
 }
 
 func (f *fleet) addTenant(s *scenario.Scenario) {
-	s.AlsoAsk("nodeoperations.yaml", false, "get", "nodeoperations", "--all-namespaces", "-o", "yaml")
-	s.AlsoAsk("overview.txt", true, "get", "tenantclusters,etcdclusters,etcdbackups,etcdrestores,etcdmigrations")
+	s.AddDiagnostic("nodeoperations.yaml", false, "get", "nodeoperations", "--all-namespaces", "-o", "yaml")
+	s.AddDiagnostic("overview.txt", true, "get", "tenantclusters,etcdclusters,etcdbackups,etcdrestores,etcdmigrations")
 	tc := &tenant{
 		Cluster: joined.Beside(hosted.NewOf(s, "soak", firstVersion, joined.Spec+spec), firstVersion),
 		fleet:   f, index: len(f.tenants), client: check.NewClient(timeout.Scale(requestTimeout)),

@@ -38,7 +38,7 @@ spec: {limits: [{type: Container, default: {cpu: "2"}}]}`)
 func TestSizeBeyondQuotaKeepsEtcd(t *testing.T) {
 	t.Parallel()
 	tc := newTenant(scenario.New(t), "quota", "")
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	quota := func(hard string) {
 		tc.ApplyIn(tc.Home, `
 apiVersion: v1
@@ -59,7 +59,7 @@ spec: {hard: {limits.memory: `+hard+`}}`)
 
 	tc.Kubectl("--namespace", tc.Home, "delete", "pod", "etcd-0")
 	tc.awaitEtcdLimit("768Mi")
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 
 	quota("5Gi")
 	tc.awaitEtcdLimit("2304Mi")
@@ -75,7 +75,7 @@ func (tc tenant) setEtcdLimit(memory string) {
 // awaitEtcdLimit waits until the only etcd pod is ready and its kubelet reports the memory limit.
 func (tc tenant) awaitEtcdLimit(memory string) (pod corev1.Pod) {
 	tc.Helper()
-	tc.Eventually("etcd runs with "+memory, hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcd runs with "+memory, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, "etcd")
 		if len(pods) != 1 || pods[0].DeletionTimestamp != nil || !scenario.Ready(&pods[0]) {
 			return false, "no ready pod"
@@ -89,7 +89,7 @@ func (tc tenant) awaitEtcdLimit(memory string) (pod corev1.Pod) {
 
 func (tc tenant) awaitSizeCondition(condition, status, text string) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprintf("%s is %s %s", condition, status, text), hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprintf("%s is %s %s", condition, status, text), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o",
 			fmt.Sprintf(`jsonpath={range .status.conditions[?(@.type==%q)]}{.status} {.reason}: {.message}{end}`, condition))
 		return strings.HasPrefix(out, status) && strings.Contains(out, text), fmt.Sprint(out, err)

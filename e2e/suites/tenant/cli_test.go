@@ -21,7 +21,7 @@ kind: TenantCluster
 metadata: {name: wrong}
 spec: {version: v1.36.3, apiServer: {extraArgs: [{name: event-tll, value: 2h}]}}
 `)
-	s.Eventually("status tells of both", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("status tells of both", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := hosted.Metapilot(ctx, s, "status", "-o", "wide")
 		good, wrong := line(out, s.Namespace+"/good"), line(out, s.Namespace+"/wrong")
 		return err == nil && strings.Contains(good, "v1.36.3") && strings.Contains(good, "1/1") &&

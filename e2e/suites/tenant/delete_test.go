@@ -42,7 +42,7 @@ func TestDeleteLeavesNothing(t *testing.T) {
 	if _, err := tc.Client.CoreV1().Secrets(tc.Namespace).Get(t.Context(), "gone-kubeconfig", metav1.GetOptions{}); err == nil {
 		t.Error("the kubeconfig is left")
 	}
-	tc.Eventually("the nodes have forgotten it", hosted.Usable, func(context.Context) (bool, string) {
+	tc.Eventually("the nodes have forgotten it", hosted.ReadyTimeout, func(context.Context) (bool, string) {
 		left := append(tc.groupsOf(groups), tc.foldersOf(volumes)...)
 		return len(left) == 0, fmt.Sprint(left)
 	})

@@ -16,7 +16,7 @@ import (
 // cost it no pod.
 func TestOfficialImagesAndFailedRollouts(t *testing.T) {
 	tc := newTenant(scenario.NewOwn(t), "images", "")
-	tc.Remember("before")
+	tc.CreateMarker("before")
 	tc.hasCapabilities("kube-apiserver", "0000000000000400") // CAP_NET_BIND_SERVICE
 	tc.hasCapabilities("kube-controller-manager", "0000000000000000")
 	pods := tc.Identities()
@@ -34,18 +34,18 @@ func TestOfficialImagesAndFailedRollouts(t *testing.T) {
 	tc.awaitCondition("Ready", "False CrashLoop")
 	tc.patch(`{"apiServer": null}`)
 	tc.AwaitReady()
-	tc.Eventually("only the first pods are left", hosted.Usable, func(context.Context) (bool, string) {
+	tc.Eventually("only the first pods are left", hosted.ReadyTimeout, func(context.Context) (bool, string) {
 		now := tc.Identities()
 		return now == pods, now + " instead of " + pods
 	})
 
 	old := tc.Pods(t.Context(), "etcd")[0].UID
 	tc.patch(`{"etcd": {"extraArgs": [{"name": "quota-backend-bytes", "value": "4294967296"}]}}`)
-	tc.Eventually("a good flag reaches etcd", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("a good flag reaches etcd", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		etcd := tc.Pods(ctx, "etcd")
 		return len(etcd) == 1 && etcd[0].UID != old && scenario.Ready(&etcd[0]), tc.Identities()
 	})
-	tc.MustRemember("before")
+	tc.AwaitMarker("before")
 }
 
 // The operator needs no route to the name under which outside clients reach a tenant, and it keeps the only etcd
@@ -75,7 +75,7 @@ spec: {limits: [{type: Container, max: {memory: 100Mi}}]}
 		t.Fatalf("the only member was deleted: %s", tc.Identities())
 	}
 	tc.Kubectl("--namespace", tc.Home, "delete", "limitrange", "small")
-	tc.Eventually("the rollout continues", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the rollout continues", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		etcd := tc.Pods(ctx, "etcd")
 		return len(etcd) == 1 && etcd[0].UID != old && scenario.Ready(&etcd[0]), tc.Identities()
 	})
@@ -90,7 +90,7 @@ func (tc tenant) patch(spec string) {
 // awaitCondition waits for a condition, written as "<status> <reason>: <message>", to contain all texts.
 func (tc tenant) awaitCondition(kind string, texts ...string) {
 	tc.Helper()
-	tc.Eventually(fmt.Sprintf("%s has %q", kind, texts), hosted.Usable, func(context.Context) (bool, string) {
+	tc.Eventually(fmt.Sprintf("%s has %q", kind, texts), hosted.ReadyTimeout, func(context.Context) (bool, string) {
 		got := tc.Get(`{range .status.conditions[?(@.type=="` + kind + `")]}{.status} {.reason}: {.message}{end}`)
 		for _, text := range texts {
 			if !strings.Contains(got, text) {

@@ -20,8 +20,8 @@ import (
 func TestAPIServerPodIsKilledUnderLoad(t *testing.T) {
 	t.Parallel() // beside the one that waits for certificates to end
 	tc := newTenant(scenario.New(t), "busy", "  replicas: 2")
-	tc.TwoAPIServers()
-	tc.Remember("probe")
+	tc.AwaitTwoAPIServers()
+	tc.CreateMarker("probe")
 	p := hosted.Probe(tc.Tenant)
 	for i, pod := range tc.Pods(t.Context(), "kube-apiserver") {
 		if i == 0 {
@@ -29,7 +29,7 @@ func TestAPIServerPodIsKilledUnderLoad(t *testing.T) {
 		} else if err := tc.Client.CoreV1().Pods(tc.Home).Delete(t.Context(), pod.Name, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		tc.Eventually("the pod is gone and another one is ready", hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually("the pod is gone and another one is ready", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			_, err := tc.Client.CoreV1().Pods(tc.Home).Get(ctx, pod.Name, metav1.GetOptions{})
 			ready := tc.Ready(ctx, "kube-apiserver")
 			return err != nil && ready == 2, fmt.Sprintf("%d ready, %v", ready, err)
@@ -38,17 +38,17 @@ func TestAPIServerPodIsKilledUnderLoad(t *testing.T) {
 	p.MustHaveSeenNoFailure(100)
 }
 
-// A tenant of the older version is hosted.Usable and goes up by one: its API servers first, one after the other, then the rest; no client that retries
+// A tenant of the older version is hosted.ReadyTimeout and goes up by one: its API servers first, one after the other, then the rest; no client that retries
 // notices, and nothing is forgotten.
 func TestUpgradeUnderLoad(t *testing.T) {
 	t.Parallel() // beside the one that waits for certificates to end
 	tc := newTenantOf(scenario.NewOwn(t), "older", "v1.35.4", "  replicas: 2")
-	tc.TwoAPIServers()
+	tc.AwaitTwoAPIServers()
 	tc.mustServe("v1.35.4")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	p := hosted.Probe(tc.Tenant)
 	tc.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "--patch", `{"spec":{"version":"v1.36.3"}}`)
-	tc.Eventually("all of it runs v1.36.3", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("all of it runs v1.36.3", 2*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		var old []string
 		for _, component := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
 			for _, pod := range tc.Pods(ctx, component) {
@@ -78,7 +78,7 @@ func (tc tenant) mustServe(version string) {
 func TestDeletedSecretsComeBack(t *testing.T) {
 	t.Parallel() // beside the one that waits for certificates to end
 	tc := newTenant(scenario.New(t), "secret", "")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	pods, p := tc.Identities(), hosted.Probe(tc.Tenant)
 	for _, name := range []string{"kube-apiserver", "ca", "service-account", "etcd-server", "etcd-client-ca", "etcd-peer-ca"} {
 		secrets := tc.Client.CoreV1().Secrets(tc.Home)
@@ -89,7 +89,7 @@ func TestDeletedSecretsComeBack(t *testing.T) {
 		if err := secrets.Delete(t.Context(), name, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		tc.Eventually("Secret "+name+" is back", hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually("Secret "+name+" is back", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			after, err := secrets.Get(ctx, name, metav1.GetOptions{})
 			return err == nil && after.UID != before.UID && after.DeletionTimestamp == nil, fmt.Sprint(err)
 		})
@@ -109,7 +109,7 @@ func TestSizeReachesPods(t *testing.T) {
 	before := tc.Pods(t.Context(), "kube-apiserver")[0]
 	tc.Kubectl("patch", "tenantcluster", "sized", "--type=merge", "--patch",
 		`{"spec":{"sizing":{"apiServer":{"resources":{"requests":{"memory":"700Mi"},"limits":{"memory":"1500Mi"}}}}}}`)
-	tc.Eventually("the running container has the new size", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the running container has the new size", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, "kube-apiserver")
 		if len(pods) != 1 || pods[0].UID != before.UID {
 			return false, "the pod was replaced"
@@ -119,7 +119,7 @@ func TestSizeReachesPods(t *testing.T) {
 	})
 	hosted.Without(tc.Scenario, hosted.Programs, func() {
 		tc.Kill(before)
-		tc.Eventually("the new pod has the size that was decided", hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually("the new pod has the size that was decided", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			pods := tc.Pods(ctx, "kube-apiserver")
 			if len(pods) != 1 || pods[0].UID == before.UID {
 				return false, "no new pod"
@@ -133,7 +133,7 @@ func TestSizeReachesPods(t *testing.T) {
 // For a minute nothing of Metapilot runs, and the tenant serves; afterwards nothing is rolled.
 func TestTenantServesWithoutTheOperator(t *testing.T) {
 	tc := newTenant(scenario.New(t), "alone", "")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	before := tc.Identities()
 	p := hosted.Probe(tc.Tenant)
 	hosted.Without(tc.Scenario, hosted.Programs, func() { time.Sleep(time.Minute) })
@@ -152,8 +152,8 @@ const short = 5 * time.Minute
 func TestCertificatesAreRenewedUnderLoad(t *testing.T) {
 	t.Parallel()
 	tc := newTenant(scenario.New(t), "renewed", "  replicas: 2")
-	tc.TwoAPIServers()
-	tc.Remember("probe")
+	tc.AwaitTwoAPIServers()
+	tc.CreateMarker("probe")
 	pods, p := tc.Identities(), hosted.Probe(tc.Tenant)
 	forced := tc.forceShortLeaves()
 	ended := time.Now().Add(short)
@@ -168,7 +168,7 @@ func TestCertificatesAreRenewedUnderLoad(t *testing.T) {
 	})
 	time.Sleep(time.Until(ended.Add(30 * time.Second)))
 	tc.AwaitReady()
-	tc.Remember("after-the-end-of-the-old")
+	tc.CreateMarker("after-the-end-of-the-old")
 	p.MustHaveSeenNoFailure(1000)
 	if after := tc.Identities(); after != pods {
 		t.Errorf("renewal changed the pods from %s to %s", pods, after)

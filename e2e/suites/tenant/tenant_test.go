@@ -37,16 +37,16 @@ func TestTenantIsUsable(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tc := newTenant(scenario.New(t), name, fmt.Sprintf("  etcd: {members: %d}", members))
-			tc.Remember("before")
+			tc.CreateMarker("before")
 			tc.makesPods()
 			if pods := tc.Pods(t.Context(), "etcd"); len(pods) != members {
 				t.Fatalf("%d etcd pods, want %d", len(pods), members)
 			} else {
 				tc.Kill(pods[0])
 			}
-			tc.MustRemember("before")
+			tc.AwaitMarker("before")
 			tc.membersAreBack(members)
-			tc.Remember("after")
+			tc.CreateMarker("after")
 		})
 	}
 }
@@ -55,7 +55,7 @@ func TestTenantIsUsable(t *testing.T) {
 func (tc tenant) membersAreBack(members int) {
 	tc.Helper()
 	all := fmt.Sprintf("%d/%d", members, members)
-	tc.Eventually("all members are healthy again", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("all members are healthy again", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := tc.Field(ctx, `{.status.etcd.readyMembers} {.status.conditions[?(@.type=="EtcdClusterHealthy")].status} {.status.conditions[?(@.type=="Ready")].status}`)
 		if err == nil && members == 3 && !strings.HasSuffix(out, "True") {
 			tc.Fatalf("one member of three is missing and the tenant is not Ready: %s", out)
@@ -76,7 +76,7 @@ func (tc tenant) makesPods() {
 	if err != nil {
 		tc.Fatal(err)
 	}
-	tc.Eventually("the tenant's controller manager makes pods", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the tenant's controller manager makes pods", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		pods, err := tc.API.CoreV1().Pods("default").List(ctx, metav1.ListOptions{LabelSelector: "app=hello", Limit: 10})
 		return err == nil && len(pods.Items) == 2, fmt.Sprintf("%d pods, %v", len(pods.Items), err)
 	})
@@ -122,7 +122,7 @@ spec:
   volumes: [{name: pki, secret: {secretName: kube-apiserver-etcd-client}}]
 `, pod, other.Home))
 	var phase corev1.PodPhase
-	tc.Eventually("etcdctl has ended", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcdctl has ended", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		p, err := tc.Client.CoreV1().Pods(tc.Home).Get(ctx, pod, metav1.GetOptions{})
 		if err != nil {
 			return false, err.Error()

@@ -37,7 +37,7 @@ func TestOperationsSurviveUpgrade(t *testing.T) {
 	clusters := createClusters(s, "old", "new", "primary", "standby")
 	tc := tenant{hosted.New(s, "protected", "  apiGateway: {}\n  encryption: {}\n")}
 	tc.Apply("{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: protected}, spec: {}}")
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	put(s, clusters["old"], "/before")
 	put(s, clusters["primary"], "/before")
 	startOperations(s)

@@ -42,7 +42,7 @@ func testUpgrade(t *testing.T, commit string) {
 
 	t.Log("the release creates a tenant and rescues its etcd")
 	tc := tenant{hosted.New(s, "upgraded", "")}
-	tc.Remember("probe")
+	tc.CreateMarker("probe")
 	tc.Apply("{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: upgraded}, spec: {}}")
 	must(s, load.Fill(t.Context(), tc.Config, load.APIServer, configMaps, 100))
 	must(s, load.Fill(t.Context(), tc.Config, load.Etcd, 1000, 50_000)) // events, which the storm lists
@@ -89,7 +89,7 @@ func (tc tenant) rescue(clients int) resource.Quantity {
 	defer stop()
 	_, err := load.Storm(storm, tc.Config, load.Etcd, clients)
 	must(tc.Scenario, err)
-	tc.Eventually("etcd's memory limit is above "+before.String(), hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcd's memory limit is above "+before.String(), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		limit := tc.etcdLimit(ctx)
 		return limit.Cmp(before) > 0, limit.String()
 	})
@@ -102,7 +102,7 @@ func (tc tenant) rescue(clients int) resource.Quantity {
 func (tc tenant) awaitSettled() {
 	tc.Helper()
 	last, since := "", time.Now()
-	tc.Eventually("the tenant is stable", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the tenant is stable", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		state := tc.podState() + tc.Get("{.spec.sizing}")
 		if state != last || strings.Contains(state, "ready=false") || tc.resizing(ctx) {
 			last, since = state, time.Now()
@@ -129,7 +129,7 @@ func (tc tenant) awaitReconciled() {
 	} {
 		pod := tc.Kubectl("--namespace", install.Namespace, "get", "pods", "-l", "app.kubernetes.io/name="+program,
 			"-o", "jsonpath={.items[0].metadata.name}")
-		tc.Eventually(program+" exports "+metric, hosted.Usable, func(ctx context.Context) (bool, string) {
+		tc.Eventually(program+" exports "+metric, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 			out, err := tc.Client.CoreV1().Pods(install.Namespace).ProxyGet("http", pod, "8080", "metrics", nil).DoRaw(ctx)
 			return bytes.Contains(out, []byte(metric)), fmt.Sprint("not exported; error: ", err)
 		})
@@ -139,7 +139,7 @@ func (tc tenant) awaitReconciled() {
 // mustBeCreatedWith checks the limit of etcd's new pod in its first generation, before any resize in place.
 func (tc tenant) mustBeCreatedWith(size resource.Quantity) {
 	tc.Helper()
-	tc.Eventually("etcd has a new pod", hosted.Usable, func(ctx context.Context) (bool, string) {
+	tc.Eventually("etcd has a new pod", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		return len(tc.Pods(ctx, "etcd")) == 1, "no pod"
 	})
 	pod := tc.Pods(tc.Context(), "etcd")[0]

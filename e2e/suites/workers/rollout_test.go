@@ -30,19 +30,19 @@ func TestRolloutBehindASlowProxy(t *testing.T) {
 	startSlowProxy(s)
 	s.Apply(behindSlowProxy)
 	c := joined.Beside(hosted.In(s, s.Namespace, "slow"), component.DefaultVersion)
-	c.Eventually("the proxy has an API server, which signs with RS256", hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("the proxy has an API server, which signs with RS256", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := c.Inside(ctx, "get", "--raw", "/openid/v1/jwks")
 		return strings.Contains(out, `"alg":"RS256"`), fmt.Sprint(out, err)
 	})
 	c.Join(c.JoinCommand())
 	c.Deploy()
 	c.MustWork()
-	c.Remember("probe")
+	c.CreateMarker("probe")
 
 	before, prober := c.Continuity(), hosted.Probe(c.Tenant)
 	s.Kubectl("patch", "tenantcluster", c.Name, "--type=merge", "-p",
 		`{"spec":{"namespaceMetadata":null,"podMetadata":[{"component":"kube-apiserver","labels":{"example.org/wave":"second"}}]}}`)
-	c.Eventually("both API servers are replaced", 3*hosted.Usable, func(ctx context.Context) (bool, string) {
+	c.Eventually("both API servers are replaced", 3*hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		var waves []string
 		for _, pod := range c.Pods(ctx, "kube-apiserver") {
 			waves = append(waves, pod.Labels["example.org/wave"])

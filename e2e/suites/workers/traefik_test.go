@@ -52,7 +52,7 @@ spec:
 
 func TestWorkerJoinsThroughTraefik(t *testing.T) {
 	s := scenario.NewWithNeighbor(t)
-	s.AlsoAsk("routes.yaml", false, "get", "gateways,tlsroutes,tenantclusters", "--all-namespaces", "-o", "yaml")
+	s.AddDiagnostic("routes.yaml", false, "get", "gateways,tlsroutes,tenantclusters", "--all-namespaces", "-o", "yaml")
 	bin, err := filepath.Abs("../../../bin")
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestWorkerJoinsThroughTraefik(t *testing.T) {
 	c.Shell(fmt.Sprintf("echo nameserver %s >/etc/resolv.conf", network.HostAddress))
 	printCommand := fmt.Sprintf("%q join-command routed -n %s --kubeconfig %s >/run/join",
 		bin+"/metapilot", s.Namespace, s.KubeconfigInNode(c.Worker.Name))
-	s.Eventually("join-command succeeds", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("join-command succeeds", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := c.Worker.Shell(ctx, printCommand)
 		return err == nil, fmt.Sprint(out, err)
 	})

@@ -68,7 +68,7 @@ spec: {schedulerName: none, containers: [{name: main, image: none}]}
 
 	// Without the policies and the tunnel both requests succeed, so those are what blocked them.
 	s.Kubectl("patch", "tenantcluster", c.Name, "--type=merge", "-p", `{"spec":{"networkPolicy":null,"workers":null}}`)
-	s.Eventually("an open tenant's etcd and proxy answer", hosted.Usable, func(ctx context.Context) (bool, string) {
+	s.Eventually("an open tenant's etcd and proxy answer", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		_, err := get(ctx, etcdMetrics)
 		out, _ := c.Inside(ctx, proxy...)
 		return err == nil && out == "neighbor\n", fmt.Sprint(err, out)

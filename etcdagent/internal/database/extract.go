@@ -50,11 +50,11 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 	if err != nil {
 		return err
 	}
-	return db.Update(func(tx *bolt.Tx) error { return e.finish(tx, compactions) })
+	return db.Update(func(tx *bolt.Tx) error { return e.writeKeyAndCompactions(tx, compactions) })
 }
 
 // writeKeyAndCompactions writes e.Key as the last change of e.Revision, and records the compacted revisions.
-func (e Extraction) finish(tx *bolt.Tx, compactions map[string]int64) error {
+func (e Extraction) writeKeyAndCompactions(tx *bolt.Tx, compactions map[string]int64) error {
 	last := mvccpb.KeyValue{Key: e.Key, Value: e.Value, CreateRevision: e.Revision, ModRevision: e.Revision, Version: 1}
 	value, err := last.Marshal()
 	errs := []error{err, tx.Bucket(keyBucket).Put(revisionKey(e.Revision, math.MaxInt32), value)}

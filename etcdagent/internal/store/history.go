@@ -75,7 +75,7 @@ func (r Retention) Outcome(c *Catalog, now time.Time) agentapi.Retained {
 	if slices.ContainsFunc(c.Chains(), func(s Snapshot) bool { return s.isIntact() && s.ID < oldest.ID }) {
 		outcome.Since = oldest.Time
 	}
-	for _, id := range r.archive(c.Readable(), now) {
+	for _, id := range r.archiveIDs(c.Readable(), now) {
 		if snapshot, _ := c.Find(id); snapshot.Time.Before(outcome.Since) {
 			outcome.Archives++
 		}

@@ -60,7 +60,7 @@ func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.
 		return errors.New("the latest snapshot has changed")
 	}
 	p := &pruner{Store: s, catalog: catalog, kept: r.keep(catalog.Chains(), verified, now)}
-	if err := p.removeSnapshots(ctx, r.archive(catalog.Readable(), now)); err != nil {
+	if err := p.removeSnapshots(ctx, r.archiveIDs(catalog.Readable(), now)); err != nil {
 		return err
 	}
 	if first := p.kept[len(p.kept)-1].ID; len(p.archived) > 0 && slices.Min(p.archived) < first {

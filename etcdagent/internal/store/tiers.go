@@ -9,7 +9,7 @@ const day = 24 * time.Hour
 
 // archiveIDs selects the snapshots to keep without their deltas: the first of each recent day and week. Days start at
 // midnight UTC, and weeks on Monday. snapshots must be ordered from oldest to newest.
-func (r Retention) archive(snapshots []Snapshot, now time.Time) (ids []string) {
+func (r Retention) archiveIDs(snapshots []Snapshot, now time.Time) (ids []string) {
 	for period, count := range map[time.Duration]int{day: r.Daily, 7 * day: r.Weekly} {
 		var last time.Time
 		for _, snapshot := range snapshots {

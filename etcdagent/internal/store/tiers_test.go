@@ -28,7 +28,7 @@ func TestTiersAfterTwoMonths(t *testing.T) {
 				next.StoredBytes = -1
 			}
 			stored = append(stored, next)
-			got = tc.archive(stored, now)
+			got = tc.archiveIDs(stored, now)
 			stored = slices.DeleteFunc(stored, func(s Snapshot) bool { return s.ID != next.ID && !slices.Contains(got, s.ID) })
 		}
 		if diff := cmp.Diff(tc.want, got); diff != "" {

@@ -140,7 +140,7 @@ func (c *Config) serversNamed(name string) []string {
 var metadataParameter = regexp.MustCompile(`\.metadata\b|\bmetadata\.|"metadata"`)
 
 // clusterGeneratorParams returns the parameters from an ApplicationSet's cluster generators, and whether it has any.
-func (c *Config) generated(spec map[string]any) (parameters []string, found bool) {
+func (c *Config) clusterGeneratorParams(spec map[string]any) (parameters []string, found bool) {
 	visitMaps(spec["generators"], func(generator map[string]any) {
 		if generator["clusters"] == nil && generator["clusterDecisionResource"] == nil {
 			return
@@ -185,8 +185,8 @@ func (c *Config) pluginsOf(spec *application) (definitions []string) {
 // DescribeChange returns how the next configuration affects an Application or ApplicationSet, or the empty string.
 func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 	fields, _ := o.Object["spec"].(map[string]any)
-	before, hasClusterGenerator := c.generated(fields)
-	if after, _ := next.generated(fields); !slices.Equal(before, after) {
+	before, hasClusterGenerator := c.clusterGeneratorParams(fields)
+	if after, _ := next.clusterGeneratorParams(fields); !slices.Equal(before, after) {
 		return "a cluster Secret that its generator selects changes"
 	}
 	if build.IsApplicationSet(o) {

@@ -59,7 +59,7 @@ func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 			data, _ := build.DataOf(&config)
 			values = append(values, data)
 		}
-		values = append(values, producerOf(o.Cluster, o.GetNamespace(), ref.Name))
+		values = append(values, secretProducerSpec(o.Cluster, o.GetNamespace(), ref.Name))
 	}
 	for i := 0; o.GetKind() == "ResourceSet" && i < len(o.Cluster.Objects); i++ {
 		if other := &o.Cluster.Objects[i]; other.GetKind() == "ResourceSetInputProvider" && other.GetNamespace() == o.GetNamespace() {
@@ -73,7 +73,7 @@ func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 }
 
 // secretProducerSpec returns the spec of the SealedSecret or ExternalSecret that creates a Secret, or "".
-func producerOf(c *build.Cluster, namespace, name string) string {
+func secretProducerSpec(c *build.Cluster, namespace, name string) string {
 	if producer, found := c.Config(build.SecretProducer, namespace, name); found {
 		return fmt.Sprint(producer.Object["spec"])
 	}

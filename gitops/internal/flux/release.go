@@ -188,7 +188,7 @@ func unknownValues(r *build.Repository, c *build.Cluster, hr *Release, ref *helm
 	switch _, found := c.Config(ref.Kind, hr.Namespace, ref.Name); {
 	case found:
 		return hr.Origin.NotRenderableAt(build.CommitValues, field, "%s %s is encrypted", ref.Kind, ref.Name)
-	case ref.Optional && producerOf(c, hr.Namespace, ref.Name) == "":
+	case ref.Optional && secretProducerSpec(c, hr.Namespace, ref.Name) == "":
 		return nil
 	case r.FleetLayout && ref.Kind == "ConfigMap":
 		return hr.Origin.ErrorAt(field, "%s %s not found; %s", ref.Kind, ref.Name, c.Alternatives(ref.Kind, hr.Namespace, ref.Name))

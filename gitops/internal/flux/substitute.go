@@ -29,9 +29,9 @@ var ErrNotAppliedYet = errors.New("not applied yet")
 
 // variables are the postBuild substitution variables of a Flux Kustomization.
 type variables struct {
-	values  map[string]string
-	unknown map[string]*build.UnknownValues
-	missing string // A substituteFrom source that is not in Git, and so may define any other variable.
+	values        map[string]string
+	unknown       map[string]*build.UnknownValues
+	missingSource string // A substituteFrom source that is not in Git, and so may define any other variable.
 	// optional is true if all missing sources are optional, so that the variables' defaults may apply.
 	optional bool
 	files    []string
@@ -51,10 +51,10 @@ func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *
 		case !found && !c.ConfigsComplete:
 			return nil, ErrNotAppliedYet
 		case !found:
-			producer := producerOf(c, owner.GetNamespace(), from.Name)
-			v.missing = from.Kind + " " + from.Name
+			producer := secretProducerSpec(c, owner.GetNamespace(), from.Name)
+			v.missingSource = from.Kind + " " + from.Name
 			v.optional = v.optional && from.Optional && producer == ""
-			v.missingInputs += v.missing + producer
+			v.missingInputs += v.missingSource + producer
 			continue
 		}
 		r.ValueSources.Store(config.Unstructured, true)
@@ -63,7 +63,7 @@ func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *
 		}
 	}
 	v.add(owner, p.Substitute)
-	if len(v.values) == 0 && v.missing == "" && p.Strategy != "Always" {
+	if len(v.values) == 0 && v.missingSource == "" && p.Strategy != "Always" {
 		return nil, nil
 	}
 	return v, nil
@@ -139,7 +139,7 @@ func (v *variables) substituteIn(o *build.Object) (unsetErr, err error) {
 			return nil, err
 		}
 	}
-	if v.missing != "" {
+	if v.missingSource != "" {
 		unsetErr = nil
 	}
 	substituted := &unstructured.Unstructured{}
@@ -159,9 +159,9 @@ func (v *variables) lookup(o *build.Object, strict bool) func(string) (string, b
 		value, defined := v.values[name]
 		unknown := v.unknown[name]
 		// If the missing sources are optional, the strict pass leaves the variable unset, so that its default applies.
-		if !defined && v.missing != "" && (!strict || !v.optional) {
+		if !defined && v.missingSource != "" && (!strict || !v.optional) {
 			value, defined = placeholder(name), true
-			unknown = &build.UnknownValues{Reason: fmt.Sprintf("the variable %s may be in %s, which is not in this repository", name, v.missing)}
+			unknown = &build.UnknownValues{Reason: fmt.Sprintf("the variable %s may be in %s, which is not in this repository", name, v.missingSource)}
 			unknown.Inputs = v.missingInputs
 		}
 		if unknown != nil {

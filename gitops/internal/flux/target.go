@@ -47,7 +47,7 @@ func UnsimulatedSettings(r *build.Repository, o *build.Object) map[string]string
 			source.NormalURL(build.StringAt(&from, "spec", "url")), spec["include"], spec["sparseCheckout"], spec["recurseSubmodules"] == true)
 	}
 	ref := kubeConfigOf(o)
-	address := producerOf(o.Cluster, o.GetNamespace(), ref.Name)
+	address := secretProducerSpec(o.Cluster, o.GetNamespace(), ref.Name)
 	if config, found := sourceOf(r, o.Cluster, o, ref); found {
 		data, _ := build.DataOf(&config) // Invalid data names no cluster.
 		address = fmt.Sprint(data["cluster"], data["address"], clusterAddress.FindAllString(fmt.Sprint(data), -1))

@@ -71,7 +71,7 @@ func chartFiles(r *build.Repository, s *source.Files, folder string, parents []s
 	if files, err = readChartFolder(s, folder); err != nil {
 		return nil, err
 	}
-	useChartFiles(r, folder, files)
+	markChartFilesUsed(r, folder, files)
 	return addDependencies(r, s, files, folder, parents)
 }
 
@@ -79,7 +79,7 @@ var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values
 
 // markChartFilesUsed marks the files that affect the chart's output as used. Helm also loads others, such as
 // values-prod.yaml, which stay unmarked. If the chart reads .Files, any file except values files may affect it.
-func useChartFiles(r *build.Repository, folder string, files []*archive.BufferedFile) {
+func markChartFilesUsed(r *build.Repository, folder string, files []*archive.BufferedFile) {
 	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })
 	for _, f := range files {
 		if chartFile.MatchString(f.Name) || readsFiles && !strings.HasPrefix(f.Name, "values") {

@@ -36,7 +36,7 @@ type Installation struct {
 	Layers               []build.Layer
 	Values               map[string]any       // The layers, merged.
 	Unknown              *build.UnknownValues // Set if a source of its values has unknown values.
-	missing              []*chart.Dependency  // Remote dependencies, which are left out.
+	missingDependencies  []*chart.Dependency  // Remote dependencies, which are left out.
 	upgrade              bool                 // It is rendered as an upgrade instead of a first install.
 	loaded               *chart.Chart         // Set by render.
 	tenantTemplates      []string             // The templates that produced a Metapilot object or a Namespace.
@@ -56,7 +56,7 @@ func (in *Installation) errorf(err error) error {
 func (in *Installation) Build() (built build.Result) {
 	objects, err := in.render()
 	if err != nil {
-		if len(in.missing) > 0 || in.Unknown != nil || strings.Contains(err.Error(), notDeterministic) {
+		if len(in.missingDependencies) > 0 || in.Unknown != nil || strings.Contains(err.Error(), notDeterministic) {
 			err = build.NotRenderable(build.CommitOutput, err) // The chart may well render in the cluster.
 		}
 		f := build.NewFailure(err)
@@ -64,12 +64,12 @@ func (in *Installation) Build() (built build.Result) {
 		return build.Result{Failures: []build.Failure{f}}
 	}
 	built.Objects = objects
-	for _, d := range in.missing {
+	for _, d := range in.missingDependencies {
 		name := cmp.Or(d.Alias, d.Name)
 		f := build.NewFailure(in.Owner.NotRenderableAt(build.FetchRemote, "", "the dependency %s of its chart is not in this repository", d.Name))
 		f.Key, f.Namespace = "dependency "+name, in.Namespace
 		f.SetInputs(map[string]any{"chart": d.Name, "url": d.Repository, "version": d.Version, "values": []any{
-			in.Chart.defaultValues()[name], in.Defaults[name], in.Values[name], in.Values["global"], in.switchesOf(d),
+			in.Chart.defaultValues()[name], in.Defaults[name], in.Values[name], in.Values["global"], in.conditionsAndTagsOf(d),
 		}})
 		built.Failures = append(built.Failures, f)
 	}
@@ -130,7 +130,7 @@ func (in *Installation) prepare() (*chart.Chart, common.Values, error) {
 	if in.Defaults != nil {
 		installed.Values = in.Defaults
 	}
-	if err := in.checkChart(installed); err != nil {
+	if err := in.checkAndPruneDependencies(installed); err != nil {
 		return nil, nil, err
 	}
 	if err := chartutil.ProcessDependencies(installed, in.Values); err != nil {
@@ -164,14 +164,14 @@ func (in *Installation) capabilities() (*common.Capabilities, error) {
 }
 
 // checkAndPruneDependencies rejects a library chart, and moves unavailable dependencies to in.missingDependencies.
-func (in *Installation) checkChart(c *chart.Chart) error {
+func (in *Installation) checkAndPruneDependencies(c *chart.Chart) error {
 	if c.Metadata.Type == "library" {
 		return fmt.Errorf("%s is a library chart, which cannot be installed", c.Name())
 	}
 	c.Metadata.Dependencies = slices.DeleteFunc(c.Metadata.Dependencies, func(d *chart.Dependency) bool {
 		missing := !slices.ContainsFunc(c.Dependencies(), func(sub *chart.Chart) bool { return sub.Name() == d.Name })
 		if missing {
-			in.missing = append(in.missing, d)
+			in.missingDependencies = append(in.missingDependencies, d)
 		}
 		return missing
 	})
@@ -229,7 +229,7 @@ func (in *Installation) homes() (homes []build.Home) {
 }
 
 // conditionsAndTagsOf returns the conditions and tags that turn a dependency on or off, with their values.
-func (in *Installation) switchesOf(d *chart.Dependency) (switches []any) {
+func (in *Installation) conditionsAndTagsOf(d *chart.Dependency) (switches []any) {
 	paths := strings.Split(d.Condition, ",")
 	for _, tag := range d.Tags {
 		paths = append(paths, "tags."+tag)

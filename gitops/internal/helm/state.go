@@ -28,10 +28,10 @@ func usesInstallOrUpgrade(text []byte) bool {
 // If the output depends on those and may contain Metapilot's objects, a failure is added to the result.
 func (in *Installation) BuildForFlux() build.Result {
 	built := in.Build()
-	if in.loaded == nil || len(built.Objects) == 0 && len(built.Failures) > len(in.missing) { // Rendering has failed.
+	if in.loaded == nil || len(built.Objects) == 0 && len(built.Failures) > len(in.missingDependencies) { // Rendering has failed.
 		return built
 	}
-	upgradeMatchesInstall := in.upgradesAlike(built)
+	upgradeMatchesInstall := in.renderUpgradeAndCompare(built)
 	hasMetapilot := slices.ContainsFunc(built.Objects, func(o build.Object) bool { return build.IsMetapilot(&o) })
 	cause := in.stateDependence(built.Objects, upgradeMatchesInstall)
 	if cause != "" && (hasMetapilot || anyTemplate(in.loaded, build.DefinesMetapilot.Match)) {
@@ -46,12 +46,12 @@ func (in *Installation) BuildForFlux() build.Result {
 }
 
 // renderUpgradeAndCompare reports whether an upgrade renders the same as an install. It records any call of lookup.
-func (in *Installation) upgradesAlike(install build.Result) bool {
+func (in *Installation) renderUpgradeAndCompare(install build.Result) bool {
 	if !anyTemplate(in.loaded, usesInstallOrUpgrade) {
 		return true
 	}
 	asUpgrade := *in
-	asUpgrade.upgrade, asUpgrade.missing = true, nil
+	asUpgrade.upgrade, asUpgrade.missingDependencies = true, nil
 	upgrade := asUpgrade.Build()
 	in.calledLookup, in.tenantTemplates = asUpgrade.calledLookup, asUpgrade.tenantTemplates
 	return len(install.Failures) == len(upgrade.Failures) &&

@@ -83,7 +83,7 @@ func runChecked(r *build.Repository, refs *References, file string, k *types.Kus
 	if refs.err != nil {
 		return nil, refs.err
 	}
-	refs.targetPatches()
+	refs.addPatchTargets()
 	key := refs.digest(k)
 	if cached, found := r.BuildCache.Load(key); found {
 		return slices.Clone(cached.([]build.Object)), nil
@@ -137,7 +137,7 @@ func nameErrors(r *build.Repository, files []string) (err error) {
 
 // ReferencesOf collects everything that the kustomization k, read from file, refers to.
 func ReferencesOf(s *source.Files, file string, k *types.Kustomization) *References {
-	refs := &References{Files: s, Names: []string{file}, generated: map[string]string{}, all: map[string]*types.Kustomization{}}
+	refs := &References{Files: s, Names: []string{file}, generated: map[string]string{}, kustomizations: map[string]*types.Kustomization{}}
 	refs.collect(file, k)
 	for i := range refs.patches {
 		refs.patches[i] = s.Original(refs.patches[i])

@@ -9,7 +9,7 @@ import (
 )
 
 func (c *References) hasDeprecatedFields() bool {
-	for file := range c.all {
+	for file := range c.kustomizations {
 		var written types.Kustomization
 		if written.Unmarshal(c.Text(file)) == nil && len(*written.CheckDeprecatedFields()) > 0 {
 			return true

@@ -44,7 +44,7 @@ type References struct {
 	customOpenAPI bool
 	err           error
 
-	all              map[string]*types.Kustomization // By file.
+	kustomizations   map[string]*types.Kustomization // By file.
 	rewritten        bool                            // Some kustomizations were edited in memory.
 	dropped          []build.Failure                 // The parts that were removed because they cannot be rendered.
 	metapilotPatches []metapilotPatch
@@ -53,7 +53,7 @@ type References struct {
 }
 
 func (c *References) collect(file string, k *types.Kustomization) {
-	c.all[file] = k
+	c.kustomizations[file] = k
 	c.dropCharts(file, k)
 	k.Resources, k.Components = c.localize(file, k.Resources), c.localize(file, k.Components)
 	for _, reference := range slices.Concat(k.Resources, k.Components) {

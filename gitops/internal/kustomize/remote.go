@@ -97,7 +97,7 @@ func remoteBase(s *source.Files, reference string) (string, error) {
 func (c *References) edited(rootFile string) (*source.Files, error) {
 	edited := *c.Files
 	edited.Edits = build.Merged(edited.Edits, nil)
-	for file, k := range c.all {
+	for file, k := range c.kustomizations {
 		if file == rootFile || c.rewritten {
 			// A kustomization must not be empty.
 			k.MetaData = &types.ObjectMeta{Name: "rendered"}
@@ -113,16 +113,16 @@ func (c *References) edited(rootFile string) (*source.Files, error) {
 
 // addPatchTargets gives each patch an explicit target if a resource was dropped. The patched object may be among the
 // dropped ones, and kustomize only tolerates a patch that matches nothing if it has a target.
-func (c *References) targetPatches() {
-	for file, k := range c.all {
+func (c *References) addPatchTargets() {
+	for file, k := range c.kustomizations {
 		if len(c.dropped) > 0 {
-			c.targetPatchesOf(file, k)
+			c.addPatchTargetsIn(file, k)
 		}
 	}
 }
 
 //nolint:staticcheck // Kustomize still applies its deprecated fields.
-func (c *References) targetPatchesOf(file string, k *types.Kustomization) {
+func (c *References) addPatchTargetsIn(file string, k *types.Kustomization) {
 	var patches, targeted []types.Patch
 	for _, p := range k.PatchesStrategicMerge {
 		patches = append(patches, types.Patch{Path: string(p)})

@@ -120,13 +120,13 @@ func (m Mask) object(o, other *unstructured.Unstructured, placeholder string) *u
 }
 
 // maskingMode says which part of an object a value is in, which decides how the value is masked.
-type context int
+type maskingMode int
 
 const (
-	plain      context = iota
-	helmValues         // Keys that name a credential are masked.
-	annotation         // A Secret's metadata, where tools store copies of the object.
-	secretData         // Everything is masked.
+	plain      maskingMode = iota
+	helmValues             // Keys that name a credential are masked.
+	annotation             // A Secret's metadata, where tools store copies of the object.
+	secretData             // Everything is masked.
 )
 
 var (
@@ -142,7 +142,7 @@ type walker struct {
 }
 
 // value masks a value. Other is what the other revision has in its place.
-func (w walker) value(value, other any, mode context) any {
+func (w walker) value(value, other any, mode maskingMode) any {
 	switch v := value.(type) {
 	case nil:
 		return nil
@@ -172,16 +172,16 @@ func (w walker) value(value, other any, mode context) any {
 	return w.changed
 }
 
-func (w walker) fields(fields map[string]any, other any, mode context) map[string]any {
+func (w walker) fields(fields map[string]any, other any, mode maskingMode) map[string]any {
 	others, _ := other.(map[string]any)
 	masked := make(map[string]any, len(fields))
 	for key, value := range fields {
-		masked[key] = w.value(value, others[key], contextOf(fields, key, mode))
+		masked[key] = w.value(value, others[key], maskingModeOf(fields, key, mode))
 	}
 	return masked
 }
 
-func contextOf(fields map[string]any, key string, mode context) context {
+func maskingModeOf(fields map[string]any, key string, mode maskingMode) maskingMode {
 	target, _ := fields["target"].(map[string]any)
 	_, isText := fields[key].(string)
 	switch isSecret := fields["kind"] == "Secret"; {

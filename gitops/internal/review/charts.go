@@ -79,7 +79,7 @@ func (r Revision) packagingInputs(release *rendered.Object, folder string) strin
 // warnOfDeferredEdits warns if a chart with tenants is edited without a new version, and describes the edits, if any.
 func (v *reviewer) warnOfDeferredEdits(chart *localChart) string {
 	if len(v.before.inputsAmong(v.changed, chart.paths)) == 0 ||
-		!v.inEither(func(r Revision) bool { return r.IncludesMetapilotObjects(chart.paths...) }) {
+		!v.inEitherRevision(func(r Revision) bool { return r.IncludesMetapilotObjects(chart.paths...) }) {
 		return ""
 	}
 	warning := "Flux applies the changes to the chart " + chart.folder + " only with its next version; " +

@@ -40,12 +40,12 @@ func isIrrelevant(name string) bool {
 // checkFile adds a finding for a changed file, unless the file is rendered with its real values. A finding is an error
 // if the file may affect Metapilot's objects (FailsReview). It always passes if the file cannot define tenants (Inert).
 func (v *reviewer) checkFile(name string) {
-	if !source.Within(name, ".") || isDocumentation(name) || v.inEither(func(r Revision) bool { return r.isRendered(name) }) {
+	if !source.Within(name, ".") || isDocumentation(name) || v.inEitherRevision(func(r Revision) bool { return r.isRendered(name) }) {
 		return
 	}
 	isUnread := func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }
 	switch {
-	case !v.inEither(isUnread):
+	case !v.inEitherRevision(isUnread):
 		v.checkFileWithoutOwner(name)
 	case !v.isRenamed(name):
 		v.checkUnreadFile(name)
@@ -63,7 +63,7 @@ func (v *reviewer) checkFileWithoutOwner(name string) {
 	}
 	sameOutput := old.guessedOutput(chart) != "" && old.guessedOutput(chart) == next.guessedOutput(chart)
 	switch {
-	case !v.inEither(affectsMetapilot):
+	case !v.inEitherRevision(affectsMetapilot):
 		v.addFinding(f)
 	case sameOutput && !build.IsChartFile(name) && !v.changesOnlyComments(name):
 		f.FailsReview = true
@@ -85,7 +85,7 @@ func (v *reviewer) changesOnlyComments(name string) bool {
 func (v *reviewer) checkUnreadFile(name string) {
 	f := rendered.Finding{
 		Subject: name, File: name, Reason: "no rendering reads this file", Remedy: build.CommitOwner,
-		Inert: toolFile.MatchString(name) || !hasExtension(name, configExtensions) || v.inEither(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
+		Inert: toolFile.MatchString(name) || !hasExtension(name, configExtensions) || v.inEitherRevision(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
 	}
 	consumer := cmp.Or(v.before.consumerOf(name), v.after.consumerOf(name))
 	f.FailsReview = consumer != ""
@@ -152,7 +152,7 @@ func (r Revision) countUsedKeys(chart string, values map[string]any) (used int) 
 func (v *reviewer) checkSubmodule(name string) {
 	v.addFinding(rendered.Finding{
 		Subject: name, File: name, Reason: "it is a submodule, whose files are not compared", Remedy: reviewByHand(name),
-		FailsReview: v.inEither(func(r Revision) bool { return r.wouldRead(name) }),
+		FailsReview: v.inEitherRevision(func(r Revision) bool { return r.wouldRead(name) }),
 	})
 }
 

@@ -82,7 +82,7 @@ func (g *DependencyGraph) metapilotHint(part *rendered.UnrenderedPart) string {
 	if part.FailsReview {
 		return part.FailureHint
 	}
-	names := closure(part.Evidence, g.includes, g.deploys)
+	names := reachableFrom(part.Evidence, g.includes, g.deploys)
 	if i := slices.IndexFunc(names, g.hasMetapilotObjects); i >= 0 && names[i] != part.File {
 		return "it leads to " + names[i]
 	}
@@ -91,14 +91,14 @@ func (g *DependencyGraph) metapilotHint(part *rendered.UnrenderedPart) string {
 
 // IncludesMetapilotObjects reports whether files, folders or patterns include or deploy any of Metapilot's objects.
 func (g *DependencyGraph) IncludesMetapilotObjects(names ...string) bool {
-	return slices.ContainsFunc(closure(names, g.includes, g.deploys), g.hasMetapilotObjects)
+	return slices.ContainsFunc(reachableFrom(names, g.includes, g.deploys), g.hasMetapilotObjects)
 }
 
 // Inputs returns the names, followed by all files that they include, directly or indirectly.
-func (g *DependencyGraph) Inputs(names ...string) []string { return closure(names, g.includes) }
+func (g *DependencyGraph) Inputs(names ...string) []string { return reachableFrom(names, g.includes) }
 
 // reachableFrom returns the start names, followed by all names that can be reached from them along the edges.
-func closure(start []string, edges ...func(string) []string) []string {
+func reachableFrom(start []string, edges ...func(string) []string) []string {
 	all, seen := slices.Clone(start), map[string]bool{}
 	for i := 0; i < len(all); i++ {
 		for _, next := range edges {

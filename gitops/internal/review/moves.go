@@ -12,7 +12,7 @@ import (
 // findMoved returns the manifests and kustomizations from which Metapilot's objects move to another folder.
 func (v *reviewer) findMoved() map[string]bool {
 	old, next := v.before, v.after
-	before, after, moved := old.definitions(v.changed), next.definitions(v.changed), map[string]bool{}
+	before, after, moved := old.filesByObject(v.changed), next.filesByObject(v.changed), map[string]bool{}
 	for key, files := range before {
 		for _, name := range files {
 			staysInFolder := slices.ContainsFunc(after[key], func(other string) bool { return path.Dir(other) == path.Dir(name) })
@@ -33,7 +33,7 @@ func (v *reviewer) findMoved() map[string]bool {
 }
 
 // filesByObject maps the identity of each Metapilot object in the named files to the files that define it.
-func (r Revision) definitions(names []string) map[string][]string {
+func (r Revision) filesByObject(names []string) map[string][]string {
 	files := map[string][]string{}
 	for _, name := range names {
 		for _, o := range r.objectsIn(name) {

@@ -77,7 +77,7 @@ func (v *reviewer) isChanged(name string) bool {
 	return found
 }
 
-func (v *reviewer) inEither(predicate func(Revision) bool) bool {
+func (v *reviewer) inEitherRevision(predicate func(Revision) bool) bool {
 	return predicate(v.before) || predicate(v.after)
 }
 

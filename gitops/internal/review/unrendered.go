@@ -169,7 +169,7 @@ func (v *reviewer) findingOf(change *partChange, unapplied bool) rendered.Findin
 	}
 	if change.next == nil {
 		f.Reason = "before this change: " + f.Reason
-		f.FailsReview = f.FailsReview && !v.repairs(change)
+		f.FailsReview = f.FailsReview && !v.onlyRepairsInvalidFiles(change)
 	}
 	return f
 }
@@ -193,16 +193,16 @@ func (change *partChange) deletesRemote() bool {
 }
 
 // tenantKindOrVersion matches the kinds TenantCluster and EtcdCluster, and Kubernetes versions from v1.33 on.
-var tenantMark = regexp.MustCompile(`TenantCluster|EtcdCluster|\bv1\.(3[3-9]|[4-9]\d)\.\d+`)
+var tenantKindOrVersion = regexp.MustCompile(`TenantCluster|EtcdCluster|\bv1\.(3[3-9]|[4-9]\d)\.\d+`)
 
 // onlyRepairsInvalidFiles reports whether the change corrects invalid files and, judging by their text, keeps all
 // tenants and their versions. Such a change must pass, or a broken branch could never be repaired.
-func (v *reviewer) repairs(change *partChange) bool {
+func (v *reviewer) onlyRepairsInvalidFiles(change *partChange) bool {
 	old, next := v.before, v.after
 	losesTenants := func(name string) bool {
 		before, after := old.repo.Text(name), next.repo.Text(name)
 		noLongerRead := old.hasRead(name) && !next.hasRead(name)
-		return old.repo.Exists(name) && !next.repo.Exists(name) || slices.ContainsFunc(tenantMark.FindAll(before, -1), func(match []byte) bool {
+		return old.repo.Exists(name) && !next.repo.Exists(name) || slices.ContainsFunc(tenantKindOrVersion.FindAll(before, -1), func(match []byte) bool {
 			return noLongerRead || bytes.Count(after, match) < bytes.Count(before, match)
 		})
 	}

@@ -56,7 +56,7 @@ func (r Running) Next(op Operation, members []Member) Step {
 	if slices.ContainsFunc(members, func(m Member) bool { return m.Name == step.Restart && m.Broken }) {
 		op = Rescue
 	}
-	if wait := r.Wait(op); wait != "" && step != (Step{}) {
+	if wait := r.WaitMessage(op); wait != "" && step != (Step{}) {
 		return Step{Wait: wait}
 	}
 	return step
@@ -64,9 +64,9 @@ func (r Running) Next(op Operation, members []Member) Step {
 
 // MembersToRescue returns the outdated members that serve no clients, which may all be restarted at once. With
 // protectQuorum, a stuck member may still be voting, so it is included only if its restart cannot break the quorum.
-func (r Running) Rescues(members []Member, protectQuorum bool) (names []string) {
+func (r Running) MembersToRescue(members []Member, protectQuorum bool) (names []string) {
 	for _, m := range members {
-		if m.Outdated && (m.Broken || m.Stuck && (!protectQuorum || isDispensable(m, members))) && r.Wait(Rescue) == "" {
+		if m.Outdated && (m.Broken || m.Stuck && (!protectQuorum || canRestartStuckMember(m, members))) && r.WaitMessage(Rescue) == "" {
 			names = append(names, m.Name)
 		}
 	}
@@ -75,7 +75,7 @@ func (r Running) Rescues(members []Member, protectQuorum bool) (names []string) 
 
 // canRestartStuckMember reports whether a stuck member may be restarted: it may if the ready members are a majority. If
 // none is ready, quorum is already lost, and stuck members are restarted one at a time, in the order of their names.
-func isDispensable(stuck Member, members []Member) bool {
+func canRestartStuckMember(stuck Member, members []Member) bool {
 	ready, isNext := 0, true
 	for _, m := range members {
 		if m.Ready && !m.Ending {

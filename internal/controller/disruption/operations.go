@@ -109,7 +109,7 @@ func (r Running) Blocker(op Operation) string {
 }
 
 // WaitMessage returns a status message that names what op is waiting for, or "" if op may start.
-func (r Running) Wait(op Operation) string {
+func (r Running) WaitMessage(op Operation) string {
 	if blocker := r.Blocker(op); blocker != "" {
 		return "waiting for " + blocker + " to end"
 	}

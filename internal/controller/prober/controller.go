@@ -80,16 +80,16 @@ func (s *scheduler) Reconcile(ctx context.Context, request reconcile.Request) (r
 func (s *scheduler) begin(request reconcile.Request) (*object, Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	o := s.object(request)
+	o := s.getOrCreateObject(request)
 	if o.probing {
 		o.changed = true
 		return nil, nil
 	}
 	step := o.step
-	if time.Since(o.observed) > maxObservationAge {
+	if time.Since(o.observedAt) > maxObservationAge {
 		step = nil
 	}
-	o.stop()
+	o.dropPendingWork()
 	o.reconciling = true
 	if step == nil {
 		o.urgent, o.changed, o.liveEvent = o.urgent || o.liveEvent, false, false
@@ -114,7 +114,7 @@ func (s *scheduler) end(o *object) {
 }
 
 // getOrCreateObject returns the state of an object, and creates it if necessary. The caller holds s.mu.
-func (s *scheduler) object(request reconcile.Request) *object {
+func (s *scheduler) getOrCreateObject(request reconcile.Request) *object {
 	if s.objects[request] == nil {
 		s.objects[request] = &object{scheduler: s, request: request}
 	}
@@ -124,7 +124,7 @@ func (s *scheduler) object(request reconcile.Request) *object {
 func (s *scheduler) forget(key client.ObjectKey) {
 	s.mu.Lock()
 	if o := s.objects[reconcile.Request{NamespacedName: key}]; o != nil && !o.probing {
-		o.stop()
+		o.dropPendingWork()
 		delete(s.objects, o.request)
 	}
 	s.mu.Unlock()
@@ -160,7 +160,7 @@ func (q eventQueue) AddWithOpts(options priorityqueue.AddOpts, requests ...recon
 	q.scheduler.mu.Lock()
 	defer q.scheduler.mu.Unlock()
 	for _, request := range requests {
-		o := q.scheduler.object(request)
+		o := q.scheduler.getOrCreateObject(request)
 		o.changed, o.liveEvent = true, o.liveEvent || ptr.Deref(options.Priority, 0) >= 0 // Lists and resyncs have priority < 0.
 		if !o.probing {
 			q.PriorityQueue.AddWithOpts(options, request)

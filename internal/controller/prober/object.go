@@ -36,10 +36,10 @@ type object struct {
 	urgent, slow bool
 
 	// ctx is the context of the reconcile that set observe or check. It lasts as long as the controller.
-	ctx      context.Context
-	observe  func(context.Context) Step // set by Observe, until the probe starts
-	step     Step                       // the result of observe, until a worker runs it
-	observed time.Time                  // when observe returned
+	ctx        context.Context
+	observe    func(context.Context) Step // set by Observe, until the probe starts
+	step       Step                       // the result of observe, until a worker runs it
+	observedAt time.Time                  // when observe returned
 
 	check       func(context.Context) bool // set by PollWhileUnchanged; false starts a reconcile
 	period      time.Duration              // between checks
@@ -82,13 +82,13 @@ func PollWhileUnchanged(ctx context.Context, period time.Duration, unchanged fun
 }
 
 // dropPendingWork drops the pending observation, Step and check. The caller holds scheduler.mu, as for schedule.
-func (o *object) stop() {
+func (o *object) dropPendingWork() {
 	o.ctx, o.observe, o.step, o.check = nil, nil, nil, nil
 	o.connections.close()
 }
 
 func (o *object) schedule() {
-	switch fast, slow := lanes(); {
+	switch fast, slow := probeQueues(); {
 	case o.urgent:
 		fast.AddWithOpts(priorityqueue.AddOpts{Priority: new(1)}, o)
 	case o.slow:
@@ -99,7 +99,7 @@ func (o *object) schedule() {
 }
 
 func (o *object) scheduleCheck(after time.Duration) {
-	fast, _ := lanes()
+	fast, _ := probeQueues()
 	fast.AddAfter(o, after)
 }
 
@@ -146,7 +146,7 @@ func (o *object) runObservation(ctx context.Context, observe func(context.Contex
 	}
 	o.scheduler.mu.Lock()
 	defer o.scheduler.mu.Unlock()
-	o.probing, o.step, o.observed, o.slow = false, step, time.Now(), time.Since(start) > slowProbe
+	o.probing, o.step, o.observedAt, o.slow = false, step, time.Now(), time.Since(start) > slowProbe
 	o.scheduler.queue.AddWithOpts(priorityqueue.AddOpts{Priority: new(stepPriority)}, o.request)
 }
 

@@ -31,28 +31,28 @@ const (
 	fastSlots, slowSlots, slowProbe = 32, 8, 1500 * time.Millisecond
 )
 
-type lane = priorityqueue.PriorityQueue[*object]
+type probeQueue = priorityqueue.PriorityQueue[*object]
 
 var (
 	probeLimiter = rate.NewLimiter(DefaultRate, fastSlots)
 	// The prober starts when it is first needed. It lives as long as the process, and a probe as long as its controller.
-	started            sync.Once
-	fastLane, slowLane lane
+	started              sync.Once
+	fastQueue, slowQueue probeQueue
 )
 
-func lanes() (fast, slow lane) {
+func probeQueues() (fast, slow probeQueue) {
 	started.Do(func() {
-		fastLane, slowLane = priorityqueue.New[*object]("prober"), priorityqueue.New[*object]("prober-slow")
-		go dispatch(fastLane, fastSlots)
-		go dispatch(slowLane, slowSlots)
+		fastQueue, slowQueue = priorityqueue.New[*object]("prober"), priorityqueue.New[*object]("prober-slow")
+		go dispatch(fastQueue, fastSlots)
+		go dispatch(slowQueue, slowSlots)
 	})
-	return fastLane, slowLane
+	return fastQueue, slowQueue
 }
 
 // SetRate sets how many probes start in a second at most.
 func SetRate(perSecond int) { probeLimiter.SetLimit(rate.Limit(perSecond)) }
 
-func dispatch(queue lane, slots int) {
+func dispatch(queue probeQueue, slots int) {
 	semaphore := make(chan struct{}, slots)
 	for {
 		semaphore <- struct{}{}

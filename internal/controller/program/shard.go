@@ -16,15 +16,15 @@ import (
 
 // sharding holds --watch-label-selector and the shard that is built from it.
 type sharding struct {
-	text   string
-	tenant client.Object
-	rules  []shard.CacheRule
-	shard  *shard.Shard
+	selectorFlag string
+	tenant       client.Object
+	rules        []shard.CacheRule
+	shard        *shard.Shard
 }
 
 // RegisterShard adds --watch-label-selector. A controller that does not cache whole TenantClusters sets metadataOnly.
 func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool, rules []shard.CacheRule) {
-	f.StringVar(&o.sharding.text, "watch-label-selector", "",
+	f.StringVar(&o.sharding.selectorFlag, "watch-label-selector", "",
 		"Label selector for the TenantClusters of this shard, such as metapilot.io/shard=a. Each selector has a leader of "+
 			"its own. The one that matches a tenant without labels also does the work for the whole fleet. "+
 			"If empty, there are no shards.")
@@ -42,10 +42,10 @@ func (o *Options) Shard() *shard.Shard { return o.sharding.shard }
 
 // shardSelector returns nil if there are no shards.
 func (o *Options) shardSelector() (labels.Selector, error) {
-	selector, err := labels.Parse(o.sharding.text)
+	selector, err := labels.Parse(o.sharding.selectorFlag)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("invalid --watch-label-selector %q: %w", o.sharding.text, err)
+		return nil, fmt.Errorf("invalid --watch-label-selector %q: %w", o.sharding.selectorFlag, err)
 	case selector.Empty():
 		return nil, nil
 	case !o.election.Enable:

@@ -58,7 +58,7 @@ func TestAccessIsGrantedOnlyInsideTheScope(t *testing.T) {
 		{namespace(tenantName+"-apps", nil), true, false},
 	} {
 		c := newClient(t, tc.namespace)
-		b := binder{scope: testScope, writer: c, direct: c}
+		b := binder{scope: testScope, writer: c, apiReader: c}
 		b.scope.Labeled = tc.labeled
 		err := b.grant(t.Context(), tc.namespace.Name)
 		if granted := countBindings(t, c) > 0; granted != tc.allowed || errors.Is(err, ErrNotAllowed) == tc.allowed {
@@ -84,10 +84,10 @@ func TestUnreadableSecretsDoNotAppearMissing(t *testing.T) {
 						return c.Get(ctx, key, into)
 					},
 				})
-			b := binder{scope: testScope, writer: c, direct: c}
+			b := binder{scope: testScope, writer: c, apiReader: c}
 			unsynced := &namespaceWatch{secrets: toolscache.NewStore(toolscache.MetaNamespaceKeyFunc)}
 			s := &store{binder: b, watches: map[string]*namespaceWatch{tenantName: unsynced}}
-			for _, reader := range []client.Reader{directReader{b}, scopedClient{c, view{store: s, label: v1alpha1.TenantLabel}}} {
+			for _, reader := range []client.Reader{scopedAPIReader{b}, scopedClient{c, view{store: s, label: v1alpha1.TenantLabel}}} {
 				getErr := reader.Get(t.Context(), client.ObjectKey{Namespace: name, Name: "ca"}, &corev1.Secret{})
 				listErr := reader.List(t.Context(), &corev1.SecretList{}, client.InNamespace(name))
 				if getErr == nil || apierrors.IsNotFound(getErr) != wantMissing || (listErr == nil) != wantMissing {

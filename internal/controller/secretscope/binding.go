@@ -31,9 +31,9 @@ var errNoNamespace = errors.New("the namespace does not exist or is being delete
 
 // binder creates and deletes the operator's RoleBindings.
 type binder struct {
-	scope  Scope
-	writer client.Writer
-	direct client.Reader
+	scope     Scope
+	writer    client.Writer
+	apiReader client.Reader
 }
 
 func (b binder) desired(namespace string) *rbacv1.RoleBinding {
@@ -52,7 +52,7 @@ func (b binder) desired(namespace string) *rbacv1.RoleBinding {
 // grant returns once the operator can access the Secrets of a namespace.
 func (b binder) grant(ctx context.Context, namespace string) error {
 	ns := &corev1.Namespace{}
-	if err := b.direct.Get(ctx, client.ObjectKey{Name: namespace}, ns); apierrors.IsNotFound(err) {
+	if err := b.apiReader.Get(ctx, client.ObjectKey{Name: namespace}, ns); apierrors.IsNotFound(err) {
 		return errNoNamespace
 	} else if err != nil {
 		return err
@@ -61,7 +61,7 @@ func (b binder) grant(ctx context.Context, namespace string) error {
 		return err
 	}
 	binding := b.desired(namespace)
-	err := b.direct.Get(ctx, client.ObjectKeyFromObject(binding), &rbacv1.RoleBinding{})
+	err := b.apiReader.Get(ctx, client.ObjectKeyFromObject(binding), &rbacv1.RoleBinding{})
 	if apierrors.IsNotFound(err) {
 		if !ns.DeletionTimestamp.IsZero() {
 			return errNoNamespace
@@ -82,7 +82,7 @@ func (b binder) awaitAccess(ctx context.Context, namespace string) error {
 	var lastErr error
 	backoff := wait.Backoff{Duration: 10 * time.Millisecond, Factor: 2, Steps: 10}
 	err := wait.ExponentialBackoffWithContext(ctx, backoff, func(ctx context.Context) (bool, error) {
-		lastErr = b.direct.List(ctx, &corev1.SecretList{}, client.InNamespace(namespace), client.Limit(1))
+		lastErr = b.apiReader.List(ctx, &corev1.SecretList{}, client.InNamespace(namespace), client.Limit(1))
 		return !apierrors.IsForbidden(lastErr), nil
 	})
 	return cmp.Or(lastErr, err)
@@ -103,7 +103,7 @@ func (b binder) revoke(ctx context.Context, binding *rbacv1.RoleBinding) error {
 // revokeAll removes the RoleBindings left over from an installation with restricted access to Secrets.
 func (b binder) revokeAll(ctx context.Context) error {
 	var list rbacv1.RoleBindingList
-	if err := b.direct.List(ctx, &list, client.MatchingFields{metav1.ObjectNameField: bindingName}); err != nil {
+	if err := b.apiReader.List(ctx, &list, client.MatchingFields{metav1.ObjectNameField: bindingName}); err != nil {
 		if apierrors.IsForbidden(err) { // Custom RBAC that forbids listing them never allowed creating them either.
 			return nil
 		}

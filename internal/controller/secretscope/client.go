@@ -30,15 +30,15 @@ func (b binder) withAccess(ctx context.Context, key client.ObjectKey, object any
 }
 
 // scopedAPIReader reads from the API server, and creates the RoleBinding if access to Secrets is forbidden.
-type directReader struct{ binder binder }
+type scopedAPIReader struct{ binder binder }
 
-func (r directReader) Get(ctx context.Context, key client.ObjectKey, into client.Object, o ...client.GetOption) error {
-	return r.binder.withAccess(ctx, key, into, func() error { return r.binder.direct.Get(ctx, key, into, o...) })
+func (r scopedAPIReader) Get(ctx context.Context, key client.ObjectKey, into client.Object, o ...client.GetOption) error {
+	return r.binder.withAccess(ctx, key, into, func() error { return r.binder.apiReader.Get(ctx, key, into, o...) })
 }
 
-func (r directReader) List(ctx context.Context, into client.ObjectList, o ...client.ListOption) error {
+func (r scopedAPIReader) List(ctx context.Context, into client.ObjectList, o ...client.ListOption) error {
 	key := client.ObjectKey{Namespace: new(client.ListOptions).ApplyOptions(o).Namespace}
-	return r.binder.withAccess(ctx, key, into, func() error { return r.binder.direct.List(ctx, into, o...) })
+	return r.binder.withAccess(ctx, key, into, func() error { return r.binder.apiReader.List(ctx, into, o...) })
 }
 
 // scopedClient reads Secrets from the per-namespace cache. Apply is not wrapped: its callers read the object first.

@@ -84,13 +84,13 @@ func (r *revoker) Reconcile(ctx context.Context, request reconcile.Request) (rec
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	ns := &corev1.Namespace{} // A cached one could hide that it is being deleted.
-	err := r.direct.Get(ctx, client.ObjectKey{Name: request.Namespace}, ns)
+	err := r.apiReader.Get(ctx, client.ObjectKey{Name: request.Namespace}, ns)
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	keep := r.scope.Check(ns) == nil && r.intact(binding, ns)
 	if keep {
-		if keep, err = r.needed(ctx, ns); err != nil {
+		if keep, err = r.needsSecretAccess(ctx, ns); err != nil {
 			return reconcile.Result{}, err
 		}
 	}
@@ -116,7 +116,7 @@ func (r *revoker) intact(binding *rbacv1.RoleBinding, ns *corev1.Namespace) bool
 		binding.RoleRef == desired.RoleRef && slices.Equal(binding.Subjects, desired.Subjects)
 }
 
-func (r *revoker) needed(ctx context.Context, ns *corev1.Namespace) (bool, error) {
+func (r *revoker) needsSecretAccess(ctx context.Context, ns *corev1.Namespace) (bool, error) {
 	if r.scope.isFleet(ns) {
 		return r.hasFleetObjects(ctx, ns.Name)
 	}
@@ -127,7 +127,7 @@ func (r *revoker) needed(ctx context.Context, ns *corev1.Namespace) (bool, error
 		}
 	}
 	var secrets corev1.SecretList
-	if err := r.direct.List(ctx, &secrets, client.InNamespace(ns.Name)); err != nil {
+	if err := r.apiReader.List(ctx, &secrets, client.InNamespace(ns.Name)); err != nil {
 		return true, err
 	}
 	return slices.ContainsFunc(secrets.Items, func(s corev1.Secret) bool {

@@ -54,7 +54,7 @@ func TestBindingLastsOnlyWhileItIsNeededAndUnchanged(t *testing.T) {
 			}
 			c, watching := newClient(t, ns, binding, tc.object.DeepCopyObject().(client.Object)), true
 			s := &store{watches: map[string]*namespaceWatch{ns.Name: {stop: func() { watching = false }}}}
-			r := &revoker{binder: binder{scope: testScope, writer: c, direct: c}, bindings: c, cached: c, store: s}
+			r := &revoker{binder: binder{scope: testScope, writer: c, apiReader: c}, bindings: c, cached: c, store: s}
 			result, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(binding)})
 			require.NoError(t, err)
 			if kept := countBindings(t, c) > 0; kept != tc.kept || watching != tc.kept {

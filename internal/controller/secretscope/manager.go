@@ -24,12 +24,12 @@ type scopedManager struct {
 
 func (m scopedManager) GetCache() cache.Cache       { return m.view }
 func (m scopedManager) GetClient() client.Client    { return scopedClient{m.Manager.GetClient(), m.view} }
-func (m scopedManager) GetAPIReader() client.Reader { return directReader{m.view.store.binder} }
+func (m scopedManager) GetAPIReader() client.Reader { return scopedAPIReader{m.view.store.binder} }
 
 // Wrap returns the manager to set controllers up with. Its cache has the Secrets with v1alpha1.TenantLabel, and only as
 // corev1.Secret: a metadata-only or unstructured watch of Secrets would need cluster-wide access.
 func Wrap(m ctrl.Manager, scope Scope) (ctrl.Manager, error) {
-	b := binder{scope: scope, writer: m.GetClient(), direct: m.GetAPIReader()}
+	b := binder{scope: scope, writer: m.GetClient(), apiReader: m.GetAPIReader()}
 	if !scope.Narrowed() {
 		return m, m.Add(manager.RunnableFunc(b.cleanUp))
 	}

@@ -30,7 +30,7 @@ func (s *Shard) readClaim(ctx context.Context, tenant client.ObjectKey) (claim, 
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{
 		Namespace: s.config.Namespace, Name: s.config.Program + "." + tenant.Namespace + "." + tenant.Name,
 	}}
-	err := s.direct.Get(ctx, client.ObjectKeyFromObject(lease), lease)
+	err := s.apiReader.Get(ctx, client.ObjectKeyFromObject(lease), lease)
 	if apierrors.IsNotFound(err) {
 		return claim{lease, s.config.Program}, nil
 	}
@@ -55,7 +55,7 @@ func HasClaims(config *rest.Config, namespace, controllerName string) (bool, err
 // listClaims returns the holders of all stored claims.
 func (s *Shard) listClaims(ctx context.Context) (map[client.ObjectKey]string, error) {
 	var list coordinationv1.LeaseList
-	err := s.direct.List(ctx, &list, client.InNamespace(s.config.Namespace), client.MatchingLabels{claimLabel: s.config.Program})
+	err := s.apiReader.List(ctx, &list, client.InNamespace(s.config.Namespace), client.MatchingLabels{claimLabel: s.config.Program})
 	if err != nil {
 		return nil, fmt.Errorf("listing the claims of shards: %w", err)
 	}
@@ -83,19 +83,19 @@ func (s *Shard) writeClaim(ctx context.Context, c claim, holder string) error {
 // holderObservation records since when the leader election Lease of a claim's holder has been unchanged, and since when
 // this shard has waited for the claim. As in leader election, only the local clock is used.
 type holderObservation struct {
-	name, version  string
-	since, waiting time.Time
+	name, version                string
+	unchangedSince, waitingSince time.Time
 }
 
 // leaderVersion returns the resource version of a leader election Lease, or "" if there is none.
 func (s *Shard) leaderVersion(ctx context.Context, name string) (string, error) {
 	lease := &coordinationv1.Lease{}
-	err := s.direct.Get(ctx, client.ObjectKey{Namespace: s.config.Namespace, Name: name}, lease)
+	err := s.apiReader.Get(ctx, client.ObjectKey{Namespace: s.config.Namespace, Name: name}, lease)
 	return lease.ResourceVersion, client.IgnoreNotFound(err)
 }
 
 // tryAcquireClaim acquires a claim that was released, or whose holder has had no leader for a lease duration.
-func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderObservation) (acquired bool, _ error) {
+func (s *Shard) tryAcquireClaim(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderObservation) (acquired bool, _ error) {
 	if c.holder == "" {
 		err := s.writeClaim(ctx, c, s.LeaseName())
 		return err == nil, err
@@ -105,9 +105,9 @@ func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen
 		return false, err
 	}
 	if seen.name != c.holder || seen.version != version {
-		seen.name, seen.version, seen.since = c.holder, version, time.Now()
+		seen.name, seen.version, seen.unchangedSince = c.holder, version, time.Now()
 	}
-	if time.Since(seen.since) <= s.config.LeaseDuration {
+	if time.Since(seen.unchangedSince) <= s.config.LeaseDuration {
 		return false, nil
 	}
 	if err := s.writeClaim(ctx, c, s.LeaseName()); err != nil {

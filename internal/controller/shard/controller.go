@@ -23,7 +23,7 @@ const (
 
 // SetupWithManager registers the controller for claims: the Leases that record which shard owns each tenant.
 func (s *Shard) SetupWithManager(m ctrl.Manager) error {
-	s.client, s.direct = m.GetClient(), m.GetAPIReader()
+	s.client, s.apiReader = m.GetClient(), m.GetAPIReader()
 	tenants, err := m.GetCache().GetInformer(context.Background(), s.config.Tenant) // It syncs before any gate opens.
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (s *Shard) start(ctx context.Context, queue workqueue.TypedRateLimitingInte
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for tenant, holder := range holders {
-		s.stateOf(tenant).held = holder == s.LeaseName()
+		s.stateOf(tenant).holdsClaim = holder == s.LeaseName()
 		queue.Add(reconcile.Request{NamespacedName: tenant}) // The tenant may be gone.
 	}
 	s.queue = queue
@@ -65,10 +65,10 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 
 	s.mu.Lock()
 	state := s.stateOf(tenant)
-	if state.held && !selected {
-		state.held, state.releasing = false, true
+	if state.holdsClaim && !selected {
+		state.holdsClaim, state.releasing = false, true
 	}
-	claimUpToDate := !state.releasing && state.held == selected
+	claimUpToDate := !state.releasing && state.holdsClaim == selected
 	busy, admitted := state.active > 0, maps.Clone(state.admitted)
 	s.mu.Unlock()
 
@@ -79,14 +79,14 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 	case busy: // A controller is still working on the tenant.
 		return reconcile.Result{RequeueAfter: minPoll}, nil
 	}
-	if err := s.release(ctx, state, admitted); err != nil {
+	if err := s.runReleaseHooks(ctx, state, admitted); err != nil {
 		return reconcile.Result{}, err
 	}
 	return s.syncClaim(ctx, tenant, state, selected)
 }
 
 // runReleaseHooks calls Gate.Release for each object of a tenant that the controllers have reconciled.
-func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[gatedRequest]struct{}) error {
+func (s *Shard) runReleaseHooks(ctx context.Context, state *tenantState, admitted map[gatedRequest]struct{}) error {
 	for request := range admitted {
 		if release := request.gate.Release; release != nil {
 			if err := release(ctx, request.object); err != nil {
@@ -95,7 +95,7 @@ func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[ga
 		}
 		s.mu.Lock()
 		delete(state.admitted, request)
-		remember(&state.skipped, &request)
+		addToRequestSet(&state.skipped, &request)
 		s.mu.Unlock()
 	}
 	return nil
@@ -111,32 +111,32 @@ func (s *Shard) syncClaim(ctx context.Context, tenant client.ObjectKey, state *t
 	switch {
 	case held && !selected:
 		held, err = false, s.writeClaim(ctx, c, "")
-	case held && state.holder.name != "" && time.Since(state.holder.since) > s.config.LeaseDuration: // Retry a failed confirmation.
+	case held && state.holder.name != "" && time.Since(state.holder.unchangedSince) > s.config.LeaseDuration: // Retry a failed confirmation.
 		held, err = s.confirmTakeover(ctx, tenant, &state.holder)
 	case !held && selected:
-		held, err = s.take(ctx, tenant, c, &state.holder)
+		held, err = s.tryAcquireClaim(ctx, tenant, c, &state.holder)
 	}
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	return s.record(ctx, tenant, state, held, selected), nil
+	return s.recordClaimResult(ctx, tenant, state, held, selected), nil
 }
 
 // recordClaimResult stores the result of syncClaim, and requeues a tenant whose claim another shard still holds.
-func (s *Shard) record(ctx context.Context, tenant client.ObjectKey, state *tenantState, held, selected bool) reconcile.Result {
+func (s *Shard) recordClaimResult(ctx context.Context, tenant client.ObjectKey, state *tenantState, held, selected bool) reconcile.Result {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	state.held, state.releasing = held, false
+	state.holdsClaim, state.releasing = held, false
 	if held == selected {
 		state.holder = holderObservation{}
 		s.refilter(tenant)
 		ctrl.LoggerFrom(ctx).Info(map[bool]string{true: "Tenant joined this shard", false: "Tenant left this shard"}[held])
 		return reconcile.Result{}
 	}
-	if state.holder.waiting.IsZero() {
-		state.holder.waiting = time.Now()
+	if state.holder.waitingSince.IsZero() {
+		state.holder.waitingSince = time.Now()
 	}
-	return reconcile.Result{RequeueAfter: min(max(time.Since(state.holder.waiting)/5, minPoll), maxPoll)}
+	return reconcile.Result{RequeueAfter: min(max(time.Since(state.holder.waitingSince)/5, minPoll), maxPoll)}
 }
 
 // requeueSkipped queues the requests that were skipped before this shard owned a tenant, and updates the metrics.
@@ -144,7 +144,7 @@ func (s *Shard) requeueSkipped(ctx context.Context, tenant client.ObjectKey, exi
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state, owned := s.stateOf(tenant), s.owns(ctx, tenant)
-	s.count(state, exists, exists && owned)
+	s.recordMetrics(state, exists, exists && owned)
 	if owned {
 		for request := range state.skipped {
 			if queue := request.gate.queue; queue != nil { // The gate of a periodic loop has none.

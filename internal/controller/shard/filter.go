@@ -57,7 +57,7 @@ func (s *Shard) newFilter(rule CacheRule, source toolscache.ListerWatcher) *filt
 }
 
 // hideIfForeign reports whether to keep another shard's object out of the cache, and records where to list it later.
-func (f *filter) hide(ctx context.Context, o client.Object, deleted bool) bool {
+func (f *filter) hideIfForeign(ctx context.Context, o client.Object, deleted bool) bool {
 	tenant := f.shard.tenantOf(o)
 	if tenant.Name == "" {
 		return false
@@ -83,7 +83,7 @@ func (f *filter) hide(ctx context.Context, o client.Object, deleted bool) bool {
 
 // apply returns the event that the informer gets for a change, if any. It may modify the object.
 func (f *filter) apply(ctx context.Context, change watch.EventType, o client.Object) (_ watch.Event, ok bool) {
-	if !f.hide(ctx, o, change == watch.Deleted) {
+	if !f.hideIfForeign(ctx, o, change == watch.Deleted) {
 		return watch.Event{Type: change, Object: o}, true
 	}
 	if f.Summarize == nil { // An earlier version of the object may be in the store.

@@ -22,7 +22,7 @@ func init() { metrics.Registry.MustRegister(fleetTenants, ownedTenants) }
 type gaugeShare struct{ fleet, owned float64 }
 
 // recordMetrics updates the gauges for a tenant. The caller holds s.mu.
-func (s *Shard) count(state *tenantState, exists, owned bool) {
+func (s *Shard) recordMetrics(state *tenantState, exists, owned bool) {
 	boolToFloat := map[bool]float64{true: 1}
 	next := gaugeShare{boolToFloat[exists], boolToFloat[owned]}
 	fleetTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.fleet - state.gaugeShare.fleet)

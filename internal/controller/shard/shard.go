@@ -39,7 +39,7 @@ type Config struct {
 type Shard struct {
 	config         Config
 	client         client.Client
-	direct         client.Reader
+	apiReader      client.Reader
 	claimsAreKnown chan struct{} // closed when this process leads and has read the claims
 	tenantsSynced  func() bool
 
@@ -50,7 +50,7 @@ type Shard struct {
 }
 
 type tenantState struct {
-	held bool // the claim is this shard's, and is not being handed over
+	holdsClaim bool // the claim is this shard's, and is not being handed over
 	// releasing is true after holdsClaim has become false, until the release has been written to the claim.
 	releasing bool
 	active    int // calls of Enter whose leave has not been called
@@ -121,10 +121,10 @@ func (s *Shard) enter(ctx context.Context, tenant client.ObjectKey, request *gat
 	defer s.mu.Unlock()
 	state := s.stateOf(tenant)
 	if !s.owns(ctx, tenant) {
-		remember(&state.skipped, request)
+		addToRequestSet(&state.skipped, request)
 		return nil, false
 	}
-	remember(&state.admitted, request)
+	addToRequestSet(&state.admitted, request)
 	state.active++
 	return func() {
 		s.mu.Lock()
@@ -133,7 +133,7 @@ func (s *Shard) enter(ctx context.Context, tenant client.ObjectKey, request *gat
 	}, true
 }
 
-func remember(set *map[gatedRequest]struct{}, request *gatedRequest) {
+func addToRequestSet(set *map[gatedRequest]struct{}, request *gatedRequest) {
 	if request == nil {
 		return
 	}
@@ -150,7 +150,7 @@ func (s *Shard) owns(ctx context.Context, tenant client.ObjectKey) bool {
 	default:
 		return false
 	}
-	if state := s.tenants[tenant]; state == nil && !s.IsDefault() || state != nil && !state.held {
+	if state := s.tenants[tenant]; state == nil && !s.IsDefault() || state != nil && !state.holdsClaim {
 		return false
 	}
 	selected, _ := s.selects(ctx, tenant)
@@ -160,7 +160,7 @@ func (s *Shard) owns(ctx context.Context, tenant client.ObjectKey) bool {
 // stateOf returns a tenant's state, and creates it if necessary. The caller holds s.mu.
 func (s *Shard) stateOf(tenant client.ObjectKey) *tenantState {
 	if s.tenants[tenant] == nil {
-		s.tenants[tenant] = &tenantState{held: s.IsDefault()}
+		s.tenants[tenant] = &tenantState{holdsClaim: s.IsDefault()}
 	}
 	return s.tenants[tenant]
 }

@@ -139,7 +139,7 @@ func (c *collection) collectFromMembers(ctx context.Context, d *check.Data, inpu
 			c.scrapeAgain(ctx, m)
 		}
 	})
-	history.exchangeScrapes(c.responding())
+	history.updateScrapeHistory(c.responding())
 	if inputs.Has(check.HashesInput | check.KeyspaceInput) {
 		c.refreshScan(ctx, inputs, &history.scan)
 		d.Hashes, d.Keyspace = history.scan.hashes, history.scan.keyspace

@@ -280,7 +280,7 @@ func TestHistoryKeepsAnHourOfOneProcess(t *testing.T) {
 		m := &member{Member: check.Member{ID: 1, Metrics: check.Metrics{
 			Time: time.Unix(int64(60*minute), 0), Values: map[string]float64{check.StartTimeMetric: processStart},
 		}}}
-		history.exchangeScrapes([]*member{m})
+		history.updateScrapeHistory([]*member{m})
 		return m.Earlier
 	}
 	for minute := 0; minute < 200; minute += 5 {

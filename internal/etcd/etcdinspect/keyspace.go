@@ -25,13 +25,13 @@ const (
 
 // scanKeys reads all keys and values from one member, page by page.
 func (c *collection) scanKeys(ctx context.Context) check.Keyspace {
-	m := c.source()
+	m := c.memberToRead()
 	if m == nil {
 		return check.Keyspace{Error: errNoMember.Error()}
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.ScanTimeout)
 	defer cancel()
-	t := tally{prefix: c.keyPrefix, Keyspace: check.Keyspace{Resources: map[string]check.Usage{}}}
+	t := keyspaceCounter{prefix: c.keyPrefix, Keyspace: check.Keyspace{Resources: map[string]check.Usage{}}}
 	err := etcdkeys.Scan(ctx, m.client, etcdkeys.Range{}, t.add)
 	switch deadline, _ := ctx.Deadline(); {
 	case err != nil && !time.Now().Before(deadline):
@@ -43,7 +43,7 @@ func (c *collection) scanKeys(ctx context.Context) check.Keyspace {
 }
 
 // keyspaceCounter summarizes keys in constant memory.
-type tally struct {
+type keyspaceCounter struct {
 	check.Keyspace
 	prefix string
 	keys   int64
@@ -52,7 +52,7 @@ type tally struct {
 	events int64
 }
 
-func (t *tally) add(kv *mvccpb.KeyValue) bool {
+func (t *keyspaceCounter) add(kv *mvccpb.KeyValue) bool {
 	key, size := string(kv.Key), int64(len(kv.Value))
 	resource := resourceIn(t.Resources, key, t.prefix)
 	usage := t.Resources[resource]
@@ -71,7 +71,7 @@ func (t *tally) add(kv *mvccpb.KeyValue) bool {
 }
 
 // addEvent relies on client-go naming an Event OBJECT.TIMESTAMP, which makes the Events of an object adjacent.
-func (t *tally) addEvent(key string) {
+func (t *keyspaceCounter) addEvent(key string) {
 	dot := strings.LastIndexByte(key, '.')
 	if dot < strings.LastIndexByte(key, '/') {
 		return
@@ -105,7 +105,7 @@ func shorten(key string, limit int) string {
 
 // sampleWrites watches all keys from now on. It does not replay history, which would load the member.
 func (c *collection) sampleWrites(ctx context.Context) check.Writes {
-	m := c.source()
+	m := c.memberToRead()
 	if m == nil {
 		return check.Writes{Error: errNoMember.Error()}
 	}

@@ -78,7 +78,7 @@ func (c *collection) dropDuplicates() {
 func (c *collection) memberList(ctx context.Context) ([]*etcdserverpb.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	m := c.source()
+	m := c.memberToRead()
 	if m == nil {
 		return nil, errNoMember
 	}
@@ -153,7 +153,7 @@ func (c *collection) responding() []*member {
 var errNoMember = errors.New("no voting member responds")
 
 // memberToRead returns the member to read data from, or nil. It prefers a healthy follower, to spare the leader.
-func (c *collection) source() *member {
+func (c *collection) memberToRead() *member {
 	voters := slices.DeleteFunc(c.responding(), func(m *member) bool { return m.Learner })
 	for _, suitable := range []func(*member) bool{
 		func(m *member) bool { return m.ReadError == "" && !m.Leader },

@@ -118,7 +118,7 @@ func histograms(family *dto.MetricFamily) map[string]check.Histogram {
 
 // updateScrapeHistory gives each member the earlier scrapes of its process, and keeps the current one for the next
 // inspection. Only the latest scrape keeps its histograms.
-func (h *History) exchangeScrapes(members []*member) {
+func (h *History) updateScrapeHistory(members []*member) {
 	kept := map[uint64][]check.Metrics{}
 	for _, m := range members {
 		if m.Metrics.Time.IsZero() {

@@ -71,7 +71,7 @@ func AwaitSnapshot(
 		handled := eb.Status.LastHandledReconcileAt
 		requestHandled := handled == requested.Annotations[fluxmeta.ReconcileRequestAnnotation] ||
 			handled != requested.Status.LastHandledReconcileAt && handled == eb.Annotations[fluxmeta.ReconcileRequestAnnotation]
-		switch cause := stalled(eb); {
+		switch cause := stalledMessage(eb); {
 		case eb.Spec.Suspend:
 			return false, fmt.Errorf("%s has been suspended", name)
 		case cause != "":

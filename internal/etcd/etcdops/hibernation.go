@@ -25,8 +25,8 @@ func AwaitHibernation(
 			return state != nil && state.Phase == v1alpha1.PhaseHibernated, nil
 		case state == nil && apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.AvailableCondition):
 			return true, nil
-		case stalled(tc) != "":
-			return false, fmt.Errorf("%s is stalled: %s", name, stalled(tc))
+		case stalledMessage(tc) != "":
+			return false, fmt.Errorf("%s is stalled: %s", name, stalledMessage(tc))
 		}
 		return false, nil
 	})

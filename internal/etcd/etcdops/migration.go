@@ -40,7 +40,7 @@ func AwaitMigration(
 	name := "EtcdMigration " + created.Name
 	phasesAfterCutover := []string{v1alpha1.MigrationSoaking, v1alpha1.MigrationCleaningUp, v1alpha1.MigrationSucceeded}
 	return await(ctx, c, created, name, progress, func(m *v1alpha1.EtcdMigration) (bool, error) {
-		switch phase, cause := m.Status.Phase, stalled(m); {
+		switch phase, cause := m.Status.Phase, stalledMessage(m); {
 		case phase == v1alpha1.MigrationFailed:
 			return false, fmt.Errorf("%s failed: %s", name, cmp.Or(cause, "see its conditions"))
 		case phase == v1alpha1.MigrationRolledBack && !rollback:
@@ -74,8 +74,8 @@ func AwaitSplit(
 			return true, nil
 		case !slices.Contains(tc.Spec.Etcd.Dedicated, resource):
 			return false, fmt.Errorf("spec.etcd.dedicated of %s was changed back; if Git sets it, change it there", name)
-		case stalled(tc) != "":
-			return false, fmt.Errorf("%s is stalled: %s", name, stalled(tc))
+		case stalledMessage(tc) != "":
+			return false, fmt.Errorf("%s is stalled: %s", name, stalledMessage(tc))
 		}
 		return false, nil
 	})

@@ -52,7 +52,7 @@ func RequestPromotion(ctx context.Context, c client.Client, m *v1alpha1.EtcdMirr
 func AwaitPromotion(ctx context.Context, c client.Reader, m *v1alpha1.EtcdMirror, progress Progress) (*v1alpha1.EtcdMirror, error) {
 	name := "EtcdMirror " + m.Name
 	return await(ctx, c, m, name, progress, func(m *v1alpha1.EtcdMirror) (bool, error) {
-		if cause := stalled(m); cause != "" {
+		if cause := stalledMessage(m); cause != "" {
 			return false, fmt.Errorf("%s is stalled, and is promoted once that ends: %s", name, cause)
 		}
 		return m.Status.Phase == v1alpha1.MirrorPromoted, nil

@@ -70,7 +70,7 @@ func AwaitRestore(
 ) (*v1alpha1.EtcdRestore, error) {
 	name := "EtcdRestore " + created.Name
 	return await(ctx, c, created, name, progress, func(er *v1alpha1.EtcdRestore) (bool, error) {
-		switch cause := stalled(er); {
+		switch cause := stalledMessage(er); {
 		case er.Status.Phase == v1alpha1.RestoreFailed:
 			return false, fmt.Errorf("%s failed: %s", name, cmp.Or(cause, "see its conditions"))
 		case cause != "":

@@ -67,7 +67,7 @@ func await[T any, P object[T]](
 }
 
 // stalledMessage describes the Stalled condition if it is true for the current spec, and returns "" otherwise.
-func stalled[T any, P object[T]](o P) string {
+func stalledMessage[T any, P object[T]](o P) string {
 	c := apimeta.FindStatusCondition(o.GetConditions(), v1alpha1.StalledCondition)
 	if c == nil || c.Status != metav1.ConditionTrue || c.ObservedGeneration < o.GetGeneration() {
 		return ""

@@ -44,12 +44,12 @@ func (c *Comparison) deletionByOwner(o *Object) string {
 	case next != nil && reinstalls(owner, nextOwner, o.Chart, next.Chart):
 		return reasonIf(rules.cascades(owner, o), "%s gets another release name, namespace or chart, so it is uninstalled first", owner)
 	}
-	return c.pruning(o, next, owner, nextOwner)
+	return c.deletionByPruning(o, next, owner, nextOwner)
 }
 
 // deletionByPruning returns why an owner in both revisions prunes an object, or "". The owner may see the new files
 // before its own new spec, so the object is safe only if neither spec prunes it.
-func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
+func (c *Comparison) deletionByPruning(o, next, owner, nextOwner *Object) string {
 	rules := rulesOf(owner)
 	prunes := rules.prunes(owner, o) || rules.prunes(nextOwner, o)
 	switch {
@@ -75,7 +75,7 @@ func (c *Comparison) UncertaintyReason(o *Object) string {
 			"%s keeps it only if Argo CD honors applicationsSync, which its controller's --policy overrides", owner)
 	}
 	same := reflect.DeepEqual(o.spec(), next.spec()) && slices.Equal(o.GetFinalizers(), next.GetFinalizers())
-	return reasonIf(!same && next.Owner != nil && !updates(next), "%s is set not to update it, so it may keep its old spec", next.Owner)
+	return reasonIf(!same && next.Owner != nil && !ownerAppliesUpdates(next), "%s is set not to update it, so it may keep its old spec", next.Owner)
 }
 
 // retargets reports whether an owner now points at another cluster, so that it cannot delete anything in the old one.

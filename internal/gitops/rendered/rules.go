@@ -57,7 +57,7 @@ func fluxIgnores(o *Object) bool {
 func fluxExcludes(o *Object) bool { return fluxIgnores(o) || hasFluxOption(o, "prune", "disabled") }
 
 // ownerAppliesUpdates reports whether an object's owner applies changes to it once it exists.
-func updates(o *Object) bool {
+func ownerAppliesUpdates(o *Object) bool {
 	switch o.Owner.GetKind() {
 	case "Kustomization":
 		return !fluxIgnores(o) && !hasFluxOption(o, "ssa", "IfNotPresent")

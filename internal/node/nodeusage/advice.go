@@ -61,11 +61,11 @@ func (u Usage) nodesNeeded(limits ...amount) int {
 		if a.allocatable == 0 {
 			continue
 		}
-		usable := packedShare*float64(a.allocatable) - float64(a.perNode) // Every node runs the daemons.
+		usable := packedShare*float64(a.allocatable) - float64(a.daemonUsed) // Every node runs the daemons.
 		if usable <= 0 {
 			return u.Nodes
 		}
-		nodes = max(nodes, int(math.Ceil(float64(u.Nodes)*float64(a.used-a.perNode)/usable)))
+		nodes = max(nodes, int(math.Ceil(float64(u.Nodes)*float64(a.used-a.daemonUsed)/usable)))
 	}
 	return min(nodes, u.Nodes)
 }

@@ -16,13 +16,13 @@ import (
 type amount struct {
 	allocatable, used int64
 	// daemonUsed is the part of used that DaemonSets and static pods take, which goes away with their node.
-	perNode int64
+	daemonUsed int64
 }
 
 func (a *amount) use(n int64, staysOnNode bool) {
 	a.used += n
 	if staysOnNode {
-		a.perNode += n
+		a.daemonUsed += n
 	}
 }
 

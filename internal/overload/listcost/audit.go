@@ -39,7 +39,7 @@ func (a *auditLog) event(object []byte) {
 	}
 	a.found++
 	switch {
-	case !a.counts(&e): // This verb or stage is not ranked.
+	case !a.trackStage(&e): // This verb or stage is not ranked.
 	case e.RequestReceivedTimestamp.IsZero() || e.StageTimestamp.Before(e.RequestReceivedTimestamp):
 		a.skipped++
 	default: // The audit ID alone does not identify a request: a client can set it.
@@ -49,7 +49,7 @@ func (a *auditLog) event(object []byte) {
 }
 
 // trackStage tracks open requests, and reports whether to count this event: the end of a request or start of a watch.
-func (a *auditLog) counts(e *auditEvent) bool {
+func (a *auditLog) trackStage(e *auditEvent) bool {
 	ended := e.Stage == "ResponseComplete" || e.Stage == "Panic"
 	switch e.Verb {
 	case "list", "create", "update", "patch", "delete", "deletecollection":
@@ -62,12 +62,12 @@ func (a *auditLog) counts(e *auditEvent) bool {
 		}
 		return ended
 	case "watch":
-		return a.countsWatch(e, ended)
+		return a.trackWatchStage(e, ended)
 	}
 	return false
 }
 
-func (a *auditLog) countsWatch(e *auditEvent, ended bool) bool {
+func (a *auditLog) trackWatchStage(e *auditEvent, ended bool) bool {
 	if ended {
 		a.endedWatches++
 	}

@@ -11,7 +11,7 @@ const (
 )
 
 // MinUsersToMerge is the minimum number of similar users, such as nodes, that a ranking merges into one pattern.
-const Alike = 10
+const MinUsersToMerge = 10
 
 // IsPattern reports whether a user is a pattern with a trailing asterisk, such as system:node:*.
 func IsPattern(user string) bool { return strings.HasSuffix(user, "*") }

@@ -204,7 +204,7 @@ func (t *Table) countByPattern(k Key, change int) {
 
 func (t *Table) evict(u *Usage) {
 	key, ok := u.patternKey()
-	if !ok || len(t.byPattern[key]) < Alike || t.evicted[key] == nil && len(t.evicted) >= t.capacity/4 {
+	if !ok || len(t.byPattern[key]) < MinUsersToMerge || t.evicted[key] == nil && len(t.evicted) >= t.capacity/4 {
 		key = Key{User: Other}
 	}
 	if t.evicted[key] == nil {

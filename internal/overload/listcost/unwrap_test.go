@@ -129,7 +129,7 @@ func TestManyKubeletsAreOneCulprit(t *testing.T) {
 			table.Add(Usage{Key: NewKey("system:node:loud", "kubelet/v1", "pods"), Requests: 1, Seconds: 15 / float64(nodes)})
 			table.Add(Usage{Key: NewKey(fmt.Sprint("person", i%3), "kubectl/v1", "pods"), Requests: 1, Seconds: 5 / float64(nodes)})
 		}
-		ranked := Fold(table.Usage(), Alike)
+		ranked := Fold(table.Usage(), MinUsersToMerge)
 		if len(ranked) != 5 || ranked[0].Key != NewKey("system:node:*", "kubelet/", "pods") || ranked[0].Requests != int64(nodes) ||
 			ranked[1].User != "system:node:loud" {
 			t.Errorf("%d nodes: got %.400s", nodes, fmt.Sprint(ranked))

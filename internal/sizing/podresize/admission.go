@@ -38,7 +38,7 @@ var (
 		`pod update requires features`,
 	}, "|"))
 
-	subject = regexp.MustCompile(`^[Pp]ods? "[^"]*" is (forbidden|invalid): `)
+	podErrorPrefix = regexp.MustCompile(`^[Pp]ods? "[^"]*" is (forbidden|invalid): `)
 )
 
 const maxMessage = 512
@@ -56,7 +56,7 @@ func refusalMessage(err error) string {
 		inconclusive.MatchString(status.Message):
 		return ""
 	case denied.MatchString(status.Message), apierrors.IsForbidden(err), apierrors.IsInvalid(err):
-		message := subject.ReplaceAllString(status.Message, "")
+		message := podErrorPrefix.ReplaceAllString(status.Message, "")
 		return strings.ToValidUTF8(message[:min(len(message), maxMessage)], "")
 	}
 	return ""

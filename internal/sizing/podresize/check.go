@@ -78,7 +78,7 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	if err != nil {
 		return admissionResult{}, err
 	}
-	d := demand{pod: result.admitted, replicas: replicas, old: old, reported: result.refusal}
+	d := demand{pod: result.admitted, replicas: replicas, old: old, quotaMessage: result.refusal}
 	if d.pod == nil {
 		d.pod = r.estimate(pod, old)
 	}

@@ -20,10 +20,10 @@ import (
 
 // demand describes a replacement of pods, to be checked against the ResourceQuotas of their namespace.
 type demand struct {
-	pod      *corev1.Pod // a new pod
-	replicas int
-	old      []*corev1.Pod
-	reported string // quota admission's message for one new pod on top of the old ones; may be empty
+	pod          *corev1.Pod // a new pod
+	replicas     int
+	old          []*corev1.Pod
+	quotaMessage string // quota admission's message for one new pod on top of the old ones; may be empty
 }
 
 var quotaRefusal = regexp.MustCompile(`^exceeded quota: (\S+), requested: (\S+), used: `)
@@ -50,7 +50,7 @@ func checkQuotas(ctx context.Context, c client.Client, d demand) (string, error)
 
 // exceeds returns a message like that of quota admission if the quota is exceeded, or "".
 func (d demand) exceeds(quota *corev1.ResourceQuota) string {
-	rejectingQuota, requested := parseQuotaRefusal(d.reported)
+	rejectingQuota, requested := parseQuotaRefusal(d.quotaMessage)
 	if rejectingQuota != quota.Name && !inScope(d.pod, quota) {
 		return ""
 	}

@@ -55,20 +55,20 @@ var (
 		{statefulSet, "kmc-demo-etcd", labels.Set{"app": "k0smotron", "cluster": controlPlane, "component": etcd}, []string{etcd}},
 	}}
 	HyperShift = Operator{Name: "hypershift", write: keepSizes, Workloads: []Workload{
-		hosted(deployment, apiServer), hosted(deployment, controllerManager), hosted(deployment, scheduler), hosted(statefulSet, etcd),
+		hyperShiftWorkload(deployment, apiServer), hyperShiftWorkload(deployment, controllerManager), hyperShiftWorkload(deployment, scheduler), hyperShiftWorkload(statefulSet, etcd),
 	}}
 	Gardener = Operator{Name: "gardener", noOwnerReference: true, write: dropLimits, Workloads: []Workload{
-		shoot(deployment, apiServer, apiServer), shoot(deployment, controllerManager, controllerManager),
-		shoot(deployment, scheduler, scheduler), shoot(statefulSet, "etcd-main", etcd), shoot(statefulSet, "etcd-events", etcd),
+		gardenerWorkload(deployment, apiServer, apiServer), gardenerWorkload(deployment, controllerManager, controllerManager),
+		gardenerWorkload(deployment, scheduler, scheduler), gardenerWorkload(statefulSet, "etcd-main", etcd), gardenerWorkload(statefulSet, "etcd-events", etcd),
 	}}
 	All = []Operator{Kamaji, K0smotron, HyperShift, Gardener}
 )
 
-func hosted(kind, name string) Workload {
+func hyperShiftWorkload(kind, name string) Workload {
 	return Workload{kind, name, labels.Set{"hypershift.openshift.io/control-plane-component": name}, []string{name}}
 }
 
-func shoot(kind, name, container string) Workload {
+func gardenerWorkload(kind, name, container string) Workload {
 	_, role, _ := strings.Cut(name, "-")
 	return Workload{kind, name, labels.Set{"gardener.cloud/role": "controlplane", "role": role}, []string{container}}
 }

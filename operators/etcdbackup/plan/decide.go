@@ -14,7 +14,7 @@ import (
 
 const (
 	// How often the agent is polled.
-	recheckAtRest  = 30 * time.Second
+	recheckIdle    = 30 * time.Second
 	recheckStalled = 10 * time.Second
 	recheckBusy    = 2 * time.Second
 
@@ -146,13 +146,13 @@ func failingFor(o Observed) time.Duration {
 func (p *Plan) recheck(o Observed, problem agentpod.Problem) time.Duration {
 	switch {
 	case p.Agent == Remove:
-		return recheckAtRest // A change of the EtcdCluster triggers a reconcile.
+		return recheckIdle // A change of the EtcdCluster triggers a reconcile.
 	case problem.Reason != "" && !problem.Transient:
 		return recheckStalled
 	case problem.Reason != "" || p.RequestSnapshot:
 		return recheckBusy
 	case o.Drill.Due.After(o.Now):
-		return min(recheckAtRest, o.Drill.Due.Sub(o.Now)+time.Second)
+		return min(recheckIdle, o.Drill.Due.Sub(o.Now)+time.Second)
 	}
-	return recheckAtRest
+	return recheckIdle
 }

@@ -15,16 +15,16 @@ import (
 // LastErrorPrefix separates the message of a condition from the error of the last action.
 const LastErrorPrefix = "; the last attempt failed: "
 
-func is(conditionType, reason, message string) metav1.Condition {
+func trueCondition(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionTrue, Reason: reason, Message: message}
 }
 
-func isNot(conditionType, reason, message string) metav1.Condition {
+func falseCondition(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
 }
 
 // storedCondition returns a condition of the cluster's status, or the zero value.
-func (c *cluster) stored(conditionType string) metav1.Condition {
+func (c *cluster) storedCondition(conditionType string) metav1.Condition {
 	return *cmp.Or(apimeta.FindStatusCondition(c.Cluster.Status.Conditions, conditionType), &metav1.Condition{})
 }
 
@@ -37,9 +37,9 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 	s = c.withWorkload(s)
 	switch {
 	case s.Stalled:
-		all = append(all, is(v1alpha1.StalledCondition, s.Reason, s.Message), isNot(v1alpha1.ReadyCondition, s.Reason, s.Message))
+		all = append(all, trueCondition(v1alpha1.StalledCondition, s.Reason, s.Message), falseCondition(v1alpha1.ReadyCondition, s.Reason, s.Message))
 	case s.isSet():
-		all = append(all, is(v1alpha1.ReconcilingCondition, s.Reason, s.Message))
+		all = append(all, trueCondition(v1alpha1.ReconcilingCondition, s.Reason, s.Message))
 	}
 	if len(c.Workload.Slots) > 0 {
 		all = append(all, c.quorumSpread(), c.volumesSized())
@@ -66,43 +66,43 @@ func (c *cluster) isApplyingSpec() bool {
 
 func (c *cluster) ready(s step) metav1.Condition {
 	switch workload := c.workloadProblem(); {
-	case c.source == nil || c.identity == nil || c.Workload.Bootstrapping:
-		return isNot(v1alpha1.ReadyCondition, s.Reason, s.Message)
-	case len(c.source.Alarms) > 0:
-		return isNot(v1alpha1.ReadyCondition, ClearingAlarmReason,
-			"etcd has raised a "+c.source.Alarms[0].Type+" alarm and rejects writes")
+	case c.quorumProbe == nil || c.identity == nil || c.Workload.Bootstrapping:
+		return falseCondition(v1alpha1.ReadyCondition, s.Reason, s.Message)
+	case len(c.quorumProbe.Alarms) > 0:
+		return falseCondition(v1alpha1.ReadyCondition, ClearingAlarmReason,
+			"etcd has raised a "+c.quorumProbe.Alarms[0].Type+" alarm and rejects writes")
 	case workload.Reason == ProgressingReason && c.isNew(): // Applications have no credentials yet.
-		return isNot(v1alpha1.ReadyCondition, workload.Reason, workload.Message)
+		return falseCondition(v1alpha1.ReadyCondition, workload.Reason, workload.Message)
 	}
-	return is(v1alpha1.ReadyCondition, ServingReason, "etcd has quorum and its data"+c.note)
+	return trueCondition(v1alpha1.ReadyCondition, ServingReason, "etcd has quorum and its data"+c.readyMessageSuffix)
 }
 
 // isNew reports whether the cluster is on its way to being ready for the first time.
 func (c *cluster) isNew() bool {
-	return slices.Contains([]string{"", PendingReason, BootstrappingReason, ProgressingReason}, c.stored(v1alpha1.ReadyCondition).Reason)
+	return slices.Contains([]string{"", PendingReason, BootstrappingReason, ProgressingReason}, c.storedCondition(v1alpha1.ReadyCondition).Reason)
 }
 
 // available returns the Available condition. Its reason is NoQuorum only if members should serve and could be probed.
 func (c *cluster) available() metav1.Condition {
-	if c.source != nil {
-		return is(v1alpha1.AvailableCondition, ServingReason, "etcd serves linearizable reads")
+	if c.quorumProbe != nil {
+		return trueCondition(v1alpha1.AvailableCondition, ServingReason, "etcd serves linearizable reads")
 	}
 	if s := firstOf(c.unresolved, c.notStarted, c.waking); s.isSet() {
-		return isNot(v1alpha1.AvailableCondition, s.Reason, s.Message)
+		return falseCondition(v1alpha1.AvailableCondition, s.Reason, s.Message)
 	}
-	return isNot(v1alpha1.AvailableCondition, NoQuorumReason, "no member served a linearizable read")
+	return falseCondition(v1alpha1.AvailableCondition, NoQuorumReason, "no member served a linearizable read")
 }
 
 func (c *cluster) membersHealthy() metav1.Condition {
 	const conditionType = v1alpha1.MembersHealthyCondition
 	count := fmt.Sprintf("%d of %d members vote and are healthy", len(c.healthyVoters()), c.desiredCount())
-	if c.isComplete() {
-		return is(conditionType, HealthyReason, count)
+	if c.allDesiredHealthy() {
+		return trueCondition(conditionType, HealthyReason, count)
 	}
 	if summary := c.unhealthySummary(); summary != "" {
-		return isNot(conditionType, MemberUnhealthyReason, count+"; "+summary)
+		return falseCondition(conditionType, MemberUnhealthyReason, count+"; "+summary)
 	}
-	return isNot(conditionType, MemberCountReason, count)
+	return falseCondition(conditionType, MemberCountReason, count)
 }
 
 // workloadProblem translates the condition that the workload controller of a standalone cluster maintains.
@@ -110,7 +110,7 @@ func (c *cluster) workloadProblem() step {
 	if c.Cluster.Spec.Managed == nil {
 		return step{}
 	}
-	workload := c.stored(v1alpha1.WorkloadReadyCondition)
+	workload := c.storedCondition(v1alpha1.WorkloadReadyCondition)
 	switch {
 	case workload.Status == "" || workload.ObservedGeneration != c.Cluster.Generation:
 		return progress(ProgressingReason, "waiting for the spec to be applied to the pods")

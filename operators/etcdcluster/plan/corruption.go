@@ -24,7 +24,7 @@ func (c *cluster) corruptAlarm() step {
 	}
 	agreeing, differing := c.compareDigests()
 	if len(agreeing) < max(c.quorum(), 2) {
-		return c.unverifiable(len(agreeing) + len(differing))
+		return c.corruptionUndecided(len(agreeing) + len(differing))
 	}
 	if len(differing) > 0 {
 		return c.replaceCorrupt(differing[0], agreeing, "its data differs from that of the majority")
@@ -35,7 +35,7 @@ func (c *cluster) corruptAlarm() step {
 		return c.replaceCorrupt(blamed, agreeing, "etcd has raised a CORRUPT alarm for it")
 	}
 	if len(agreeing) < len(c.voters()) {
-		return c.unverifiable(len(agreeing))
+		return c.corruptionUndecided(len(agreeing))
 	}
 	return progress(c.joinReason(), "clearing the CORRUPT alarm, because all members hold the same data", c.disarm(alarms)...)
 }
@@ -54,7 +54,7 @@ func (c *cluster) compareDigests() (agreeing, differing []member) {
 	return keep(hashed, agrees), slices.DeleteFunc(hashed, agrees)
 }
 
-func (c *cluster) unverifiable(compared int) step {
+func (c *cluster) corruptionUndecided(compared int) step {
 	if compared < len(c.voters()) {
 		return progress(ClearingAlarmReason, "etcd has raised a CORRUPT alarm; waiting for all members to report their hash")
 	}
@@ -79,7 +79,7 @@ func (c *cluster) disarm(alarms []Alarm) []Action {
 	var actions []Action
 	for _, a := range alarms {
 		actions = append(actions, Action{
-			Operation: Disarm, Name: a.Type, Value: a.Type, MemberID: a.MemberID, Endpoint: c.source.Endpoint,
+			Operation: Disarm, Name: a.Type, Value: a.Type, MemberID: a.MemberID, Endpoint: c.quorumProbe.Endpoint,
 		})
 	}
 	return actions

@@ -28,7 +28,7 @@ var disruptions = []string{
 func Decide(o Observed) Plan {
 	c := newCluster(o)
 	p := Plan{Status: *o.Cluster.Status.DeepCopy()}
-	c.noteWake(&p.Status)
+	c.recordWake(&p.Status)
 	if o.Cluster.Status.Lock != nil {
 		return c.locked(p)
 	}
@@ -40,7 +40,7 @@ func Decide(o Observed) Plan {
 	p.Actions, p.Expansions = s.actions, c.expansions()
 	p.Status.Replicas = c.replicas(dataLoss.isSet())
 	c.report(&p, s)
-	p.AtRest = !s.isSet() && c.isComplete() && len(p.Expansions) == 0 && len(c.growingClaims()) == 0
+	p.AtRest = !s.isSet() && c.allDesiredHealthy() && len(p.Expansions) == 0 && len(c.growingClaims()) == 0
 	p.Recheck = c.recheck(p, s)
 	return p
 }
@@ -72,13 +72,13 @@ func (c *cluster) bootstrap() step {
 
 // nextChange returns the most urgent step for a cluster that has quorum and its data.
 func (c *cluster) nextChange() step {
-	if wait := c.running().Wait(disruption.Membership); wait != "" {
+	if wait := c.runningOperations().WaitMessage(disruption.Membership); wait != "" {
 		return progress(PendingReason, wait)
 	}
-	return firstOf(c.mostUrgent, c.unhealthyMember)
+	return firstOf(c.chooseMostUrgentStep, c.unhealthyMember)
 }
 
-func (c *cluster) mostUrgent() step {
+func (c *cluster) chooseMostUrgentStep() step {
 	checks := []func() step{c.corruption, c.noSpace, c.defragmentation}
 	if !c.imported() {
 		checks = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
@@ -109,7 +109,7 @@ func (c *cluster) unlessPaused(s step) step {
 		return s
 	case s.Stalled:
 		return step{Problem: s.Problem}
-	case len(c.source.Alarms) == 0 && (s.Reason == v1alpha1.DefragmentingReason || s.Reason == CleaningUpReason):
+	case len(c.quorumProbe.Alarms) == 0 && (s.Reason == v1alpha1.DefragmentingReason || s.Reason == CleaningUpReason):
 		return step{}
 	}
 	message := "spec.maintenance.paused blocks the next step: " + s.Message
@@ -138,7 +138,7 @@ func (c *cluster) replicas(dataLost bool) *int32 {
 	current := *cmp.Or(stored, &c.Workload.Replicas)
 	needed := c.neededReplicas()
 	switch {
-	case c.source != nil && !dataLost: // With quorum the member list is current, so pods of non-members may be removed.
+	case c.quorumProbe != nil && !dataLost: // With quorum the member list is current, so pods of non-members may be removed.
 		needed = max(needed, min(current, c.Desired))
 	case current > 0: // Without quorum the member list may be outdated, so no pod is given up.
 		needed = max(needed, current)
@@ -179,7 +179,7 @@ func (c *cluster) recheck(p Plan, s step) time.Duration {
 }
 
 // runningOperations returns the operations that are under way on the cluster and on its tenant.
-func (c *cluster) running() disruption.Running {
+func (c *cluster) runningOperations() disruption.Running {
 	r := disruption.Of(c.Tenant, c.Cluster)
 	if c.RollingOut {
 		return r.With(disruption.Rollout, "the rollout")

@@ -10,7 +10,7 @@ import (
 )
 
 // recordWake ends the hibernation in the status, unless the tenant could not be read (Names is empty).
-func (c *cluster) noteWake(status *v1alpha1.EtcdClusterStatus) {
+func (c *cluster) recordWake(status *v1alpha1.EtcdClusterStatus) {
 	if status.Hibernated && !c.Hibernate && c.Names.Name != "" {
 		status.Hibernated, status.WakeTime = false, &metav1.Time{Time: c.Now.Truncate(time.Second)}
 	}
@@ -37,9 +37,9 @@ func (c *cluster) hibernated(p Plan, dataLoss step) Plan {
 	}
 	if !s.isSet() {
 		p.Conditions = []metav1.Condition{
-			is(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason, message),
-			isNot(v1alpha1.AvailableCondition, v1alpha1.HibernatedReason, message),
-			isNot(v1alpha1.MembersHealthyCondition, v1alpha1.HibernatedReason, message),
+			trueCondition(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason, message),
+			falseCondition(v1alpha1.AvailableCondition, v1alpha1.HibernatedReason, message),
+			falseCondition(v1alpha1.MembersHealthyCondition, v1alpha1.HibernatedReason, message),
 		}
 	}
 	// AtRest (nothing to do) stays false until Hibernated is stored, so that the controller rereads the PVCs first.
@@ -49,7 +49,7 @@ func (c *cluster) hibernated(p Plan, dataLoss step) Plan {
 }
 
 func (c *cluster) lostWhileStopped() step {
-	if c.Unresolved != nil || c.source != nil {
+	if c.Unresolved != nil || c.quorumProbe != nil {
 		return c.unresolved()
 	}
 	return firstOf(c.unrecoverable, c.stillUnrecoverable)
@@ -59,7 +59,7 @@ func (c *cluster) lostWhileStopped() step {
 func (c *cluster) waking() step {
 	const startTimeout = 5 * time.Minute
 	status := c.Cluster.Status
-	starting := c.stored(v1alpha1.AvailableCondition).Reason == StartingReason &&
+	starting := c.storedCondition(v1alpha1.AvailableCondition).Reason == StartingReason &&
 		status.WakeTime != nil && !c.hasElapsed(status.WakeTime.Time, startTimeout)
 	if starting || status.Hibernated && !c.Hibernate {
 		return progress(StartingReason, "the members are starting after the tenant's hibernation")

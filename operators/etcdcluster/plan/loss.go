@@ -25,21 +25,21 @@ func (c *cluster) checkIdentity(status *v1alpha1.EtcdClusterStatus) step {
 	if loss := status.DataLoss; loss != nil && (c.identity == nil || loss.Expected != *c.identity) {
 		status.DataLoss = nil
 	}
-	if c.source != nil {
-		c.compareWithSource(status)
+	if c.quorumProbe != nil {
+		c.updateIdentity(status)
 	}
 	if loss := status.DataLoss; loss != nil {
 		return c.dataLost(fmt.Sprintf("etcd went back from revision %d to %d", loss.Expected.Revision, loss.Revision))
 	}
-	if c.source != nil && c.identity != nil && !c.isRecorded(c.source) {
-		return c.dataLost(fmt.Sprintf("etcd has cluster ID %s instead of %s", hex(c.source.ClusterID), c.identity.ClusterID))
+	if c.quorumProbe != nil && c.identity != nil && !c.hasRecordedClusterID(c.quorumProbe) {
+		return c.dataLost(fmt.Sprintf("etcd has cluster ID %s instead of %s", hex(c.quorumProbe.ClusterID), c.identity.ClusterID))
 	}
 	return step{}
 }
 
 // updateIdentity records the cluster ID and revision that the quorum serves, or sets DataLoss if the revision went back.
-func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
-	served := v1alpha1.EtcdIdentity{ClusterID: hex(c.source.ClusterID), Revision: c.revision()}
+func (c *cluster) updateIdentity(status *v1alpha1.EtcdClusterStatus) {
+	served := v1alpha1.EtcdIdentity{ClusterID: hex(c.quorumProbe.ClusterID), Revision: c.revision()}
 	switch {
 	case c.identity == nil:
 		served.ID = c.newIdentityID()
@@ -48,7 +48,7 @@ func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
 		}
 	case c.identity.ClusterID == "" || c.Cluster.Annotations[v1alpha1.AcceptDataLossAnnotation] == c.lossToken():
 		served.ID, status.DataLoss = c.identity.ID, nil
-	case status.DataLoss != nil || !c.isRecorded(c.source):
+	case status.DataLoss != nil || !c.hasRecordedClusterID(c.quorumProbe):
 		return
 	case served.Revision < c.identity.Revision:
 		status.DataLoss = &v1alpha1.EtcdDataLoss{Expected: *c.identity, Revision: served.Revision}
@@ -62,7 +62,7 @@ func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
 // newIdentityID returns the ID to record, or "" while a new cluster waits for members: recording one ends bootstrap.
 func (c *cluster) newIdentityID() string {
 	if c.imported() {
-		return fmt.Sprintf("%s/%s/%s", c.Cluster.Namespace, c.Cluster.Name, hex(c.source.ClusterID))
+		return fmt.Sprintf("%s/%s/%s", c.Cluster.Namespace, c.Cluster.Name, hex(c.quorumProbe.ClusterID))
 	}
 	if c.Workload.Bootstrapping && c.awaitsInitialMember() {
 		return ""
@@ -81,7 +81,7 @@ func (c *cluster) awaitsInitialMember() bool {
 func (c *cluster) revision() int64 {
 	var highest int64
 	for _, p := range c.Probes {
-		if p.Linearized && p.ClusterID == c.source.ClusterID {
+		if p.Linearized && p.ClusterID == c.quorumProbe.ClusterID {
 			highest = max(highest, p.Revision)
 		}
 	}
@@ -109,7 +109,7 @@ func (c *cluster) restoreRemedy() string {
 
 // withoutQuorum explains why no member served a linearizable read.
 func (c *cluster) withoutQuorum() step {
-	if c.source != nil {
+	if c.quorumProbe != nil {
 		return step{}
 	}
 	return firstOf(c.notStarted, c.unrecoverable, c.noMajority, c.stillUnrecoverable, c.unresolved, c.stuckClaim, c.waking,
@@ -209,7 +209,7 @@ func (c *cluster) quorumLost(lost []member, causes string) step {
 
 // stillUnrecoverable keeps a stored Stalled condition while crashing containers restart and briefly show no error.
 func (c *cluster) stillUnrecoverable() step {
-	stalled := c.stored(v1alpha1.StalledCondition)
+	stalled := c.storedCondition(v1alpha1.StalledCondition)
 	unrecoverableReasons := []string{v1alpha1.DataLostReason, v1alpha1.QuorumLostReason, v1alpha1.NoSpaceReason}
 	if !slices.Contains(unrecoverableReasons, stalled.Reason) || len(c.members) == 0 {
 		return step{}

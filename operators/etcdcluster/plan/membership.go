@@ -78,7 +78,7 @@ func (c *cluster) whyUnresponsive(m member) string {
 }
 
 func (c *cluster) hasHadQuorumFor(d time.Duration) bool {
-	available := c.stored(v1alpha1.AvailableCondition)
+	available := c.storedCondition(v1alpha1.AvailableCondition)
 	return available.Status == metav1.ConditionTrue && c.hasElapsed(available.LastTransitionTime.Time, d)
 }
 
@@ -157,7 +157,7 @@ func (c *cluster) removeExcess() step {
 }
 
 func (c *cluster) awaitsClients() bool {
-	reconciling := c.stored(v1alpha1.ReconcilingCondition)
+	reconciling := c.storedCondition(v1alpha1.ReconcilingCondition)
 	return c.MembersInUse > c.Desired && (reconciling.Status == "" || !c.hasElapsed(reconciling.LastTransitionTime.Time, clientGrace))
 }
 
@@ -192,7 +192,7 @@ func (c *cluster) restartForDiagnosis() step {
 
 // cleanUp deletes the claims of members that a scale-down has removed.
 func (c *cluster) cleanUp() step {
-	if !c.isComplete() {
+	if !c.allDesiredHealthy() {
 		return step{}
 	}
 	for i := c.Desired; int(i) < len(c.Workload.Slots); i++ {

@@ -63,7 +63,7 @@ func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {
 	if request.Grow {
 		op = disruption.EvictionSingle
 	}
-	if wait := c.running().Wait(op); wait != "" {
+	if wait := c.runningOperations().WaitMessage(op); wait != "" {
 		return wait
 	}
 	var candidates []disruption.Member

@@ -28,7 +28,7 @@ func (c *cluster) readOnly() bool { return c.imported() && !c.Cluster.Spec.Impor
 
 // defragmentation defragments members whose database file is mostly unused.
 func (c *cluster) defragmentation() step {
-	if c.readOnly() || !c.isComplete() || len(c.source.Alarms) > 0 {
+	if c.readOnly() || !c.allDesiredHealthy() || len(c.quorumProbe.Alarms) > 0 {
 		return step{}
 	}
 	percent := int64(cmp.Or(c.Cluster.Spec.Maintenance.DefragmentAbovePercent, defaultWastePercent))
@@ -37,8 +37,8 @@ func (c *cluster) defragmentation() step {
 		return waste >= minWaste && waste*100 > m.probe.Size*percent && hasSpaceToDefragment(m) &&
 			c.hasElapsed(c.History.Defragmented[m.ID], defragmentRetry)
 	})
-	if wait := c.running().Wait(disruption.Defragmentation); wait != "" && next.isSet() {
-		c.note = "; a defragmentation is " + wait
+	if wait := c.runningOperations().WaitMessage(disruption.Defragmentation); wait != "" && next.isSet() {
+		c.readyMessageSuffix = "; a defragmentation is " + wait
 		return step{}
 	}
 	return next
@@ -83,7 +83,7 @@ func (c *cluster) noSpace() step {
 	s := firstOf(
 		func() step { return c.compaction(oversized) },
 		func() step { return c.defragmentNext(members, c.needsShrinking) })
-	wasStalled := c.stored(v1alpha1.StalledCondition).Reason == v1alpha1.NoSpaceReason
+	wasStalled := c.storedCondition(v1alpha1.StalledCondition).Reason == v1alpha1.NoSpaceReason
 	if !s.isSet() || (wasStalled && slices.ContainsFunc(oversized, liveDataExceedsQuota)) {
 		s.Problem = c.quotaExceeded(oversized[0]).Problem
 	}

@@ -13,21 +13,21 @@ import (
 func (c *cluster) quorumSpread() metav1.Condition {
 	const conditionType = v1alpha1.QuorumSpreadCondition
 	if c.Desired == 1 {
-		return isNot(conditionType, SingleMemberReason, "the only member is a single point of failure; use 3 members")
+		return falseCondition(conditionType, SingleMemberReason, "the only member is a single point of failure; use 3 members")
 	}
 	_, unscheduled := c.find(func(m member) bool { return m.Node.Name == "" })
 	if unscheduled || len(c.voters()) != int(c.Desired) {
-		unknown := isNot(conditionType, NotScheduledReason, "not all members have joined and have a node")
+		unknown := falseCondition(conditionType, NotScheduledReason, "not all members have joined and have a node")
 		unknown.Status = metav1.ConditionUnknown
 		return unknown
 	}
 	if message := c.sharedDomain("node", func(m member) string { return m.Node.Name }); message != "" {
-		return isNot(conditionType, SharedNodeReason, message)
+		return falseCondition(conditionType, SharedNodeReason, message)
 	}
 	if message := c.sharedDomain("zone", func(m member) string { return m.Node.Zone }); message != "" {
-		return isNot(conditionType, SharedZoneReason, message)
+		return falseCondition(conditionType, SharedZoneReason, message)
 	}
-	return is(conditionType, SpreadReason, "the quorum survives the loss of any one node or labeled zone")
+	return trueCondition(conditionType, SpreadReason, "the quorum survives the loss of any one node or labeled zone")
 }
 
 func (c *cluster) sharedDomain(kind string, domainOf func(member) string) string {

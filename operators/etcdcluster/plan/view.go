@@ -22,13 +22,13 @@ type cluster struct {
 	Observed
 	identity *v1alpha1.EtcdIdentity
 	// quorumProbe is the most advanced probe that served a linearizable read. It is nil without quorum.
-	source *Probe
+	quorumProbe *Probe
 	// members is etcd's member list, or without quorum the last known one.
 	members []member
 	// disruption is the new value of status.disruption. chooseMostUrgentStep sets it.
 	disruption string
 	// readyMessageSuffix is appended to the message of the Ready condition.
-	note string
+	readyMessageSuffix string
 }
 
 // member is an entry of etcd's member list with its pod, claim, probe and stored status.
@@ -47,9 +47,9 @@ type member struct {
 
 func newCluster(o Observed) *cluster {
 	c := &cluster{Observed: o, identity: etcdset.KnownIdentity(o.Cluster, o.IdentityCopy).DeepCopy()}
-	c.source = c.chooseSource()
+	c.quorumProbe = c.chooseQuorumProbe()
 	for _, listed := range c.memberList() {
-		c.members = append(c.members, c.describe(listed))
+		c.members = append(c.members, c.buildMember(listed))
 	}
 	slices.SortFunc(c.members, func(a, b member) int { return cmp.Compare(a.name, b.name) })
 	return c
@@ -60,17 +60,17 @@ func hex(id uint64) string { return strconv.FormatUint(id, 16) }
 func (c *cluster) imported() bool { return c.Cluster.Spec.Imported != nil }
 
 // hasRecordedClusterID reports whether a probe comes from the cluster whose identity is recorded.
-func (c *cluster) isRecorded(p *Probe) bool {
+func (c *cluster) hasRecordedClusterID(p *Probe) bool {
 	return c.identity != nil && c.identity.ClusterID == hex(p.ClusterID)
 }
 
-func (c *cluster) chooseSource() *Probe {
+func (c *cluster) chooseQuorumProbe() *Probe {
 	var best *Probe
 	for i := range c.Probes {
 		p := &c.Probes[i]
 		switch {
 		case !p.Linearized: // A member that served no linearizable read may have an outdated view.
-		case best == nil, c.isRecorded(p) && !c.isRecorded(best):
+		case best == nil, c.hasRecordedClusterID(p) && !c.hasRecordedClusterID(best):
 			best = p
 		case p.ClusterID == best.ClusterID && p.AppliedIndex > best.AppliedIndex:
 			best = p
@@ -80,8 +80,8 @@ func (c *cluster) chooseSource() *Probe {
 }
 
 func (c *cluster) memberList() []Member {
-	if c.source != nil {
-		return c.source.Members
+	if c.quorumProbe != nil {
+		return c.quorumProbe.Members
 	}
 	var list []Member
 	for _, stored := range c.Cluster.Status.Members {
@@ -98,7 +98,7 @@ func (c *cluster) memberList() []Member {
 	return list
 }
 
-func (c *cluster) describe(listed Member) member {
+func (c *cluster) buildMember(listed Member) member {
 	m := member{Member: listed, name: cmp.Or(listed.Name, hex(listed.ID))}
 	m.ordinal = int32(slices.IndexFunc(c.Workload.Slots, func(s Slot) bool {
 		return slices.Contains(listed.PeerURLs, s.PeerURL)
@@ -127,7 +127,7 @@ func (c *cluster) describe(listed Member) member {
 func (c *cluster) probeOf(id uint64) *Probe {
 	for i := range c.Probes {
 		p := &c.Probes[i]
-		if p.Error == "" && p.MemberID == id && (c.source == nil || p.ClusterID == c.source.ClusterID) {
+		if p.Error == "" && p.MemberID == id && (c.quorumProbe == nil || p.ClusterID == c.quorumProbe.ClusterID) {
 			return p
 		}
 	}
@@ -135,11 +135,11 @@ func (c *cluster) probeOf(id uint64) *Probe {
 }
 
 func (c *cluster) isHealthy(m member) bool {
-	if m.probe == nil || c.source == nil || (m.Pod != nil && m.Pod.Terminating) {
+	if m.probe == nil || c.quorumProbe == nil || (m.Pod != nil && m.Pod.Terminating) {
 		return false
 	}
 	if m.Learner { // A learner serves no linearizable reads.
-		return m.probe.LeaderID != 0 && m.probe.AppliedIndex+maxLearnerLag >= c.source.AppliedIndex
+		return m.probe.LeaderID != 0 && m.probe.AppliedIndex+maxLearnerLag >= c.quorumProbe.AppliedIndex
 	}
 	return m.probe.Linearized
 }
@@ -176,10 +176,12 @@ func (c *cluster) isListed(ordinal int32) bool {
 
 func (c *cluster) quorum() int { return len(c.voters())/2 + 1 }
 
-func (c *cluster) isLeader(m member) bool { return c.source != nil && c.source.LeaderID == m.ID }
+func (c *cluster) isLeader(m member) bool {
+	return c.quorumProbe != nil && c.quorumProbe.LeaderID == m.ID
+}
 
 // allDesiredHealthy reports whether exactly the desired members exist, and all of them vote and are healthy.
-func (c *cluster) isComplete() bool {
+func (c *cluster) allDesiredHealthy() bool {
 	healthy := len(c.healthyVoters())
 	return healthy > 0 && healthy == len(c.members) && healthy == c.desiredCount()
 }
@@ -196,14 +198,14 @@ func (c *cluster) leaderEndpoint() string {
 	if leader, found := c.find(c.isLeader); found && leader.healthy {
 		return leader.endpoint
 	}
-	return c.source.Endpoint
+	return c.quorumProbe.Endpoint
 }
 
 func (c *cluster) alarms(alarmType string) []Alarm {
-	if c.source == nil {
+	if c.quorumProbe == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(c.source.Alarms), func(a Alarm) bool { return a.Type != alarmType })
+	return slices.DeleteFunc(slices.Clone(c.quorumProbe.Alarms), func(a Alarm) bool { return a.Type != alarmType })
 }
 
 func (c *cluster) hasElapsed(since time.Time, d time.Duration) bool { return c.Now.Sub(since) >= d }

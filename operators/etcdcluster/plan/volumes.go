@@ -29,7 +29,7 @@ func hasSpaceToDefragment(m member) bool {
 // fitsNewVolume reports whether a replacement would have space for the snapshot that it receives and for the database.
 // A volume that is being expanded is given the time for it.
 func (c *cluster) fitsNewVolume(m member) bool {
-	return m.Claim != nil && !isGrowing(m.Claim) && 2*c.source.Size+walBytes <= m.Claim.RequestedBytes
+	return m.Claim != nil && !isGrowing(m.Claim) && 2*c.quorumProbe.Size+walBytes <= m.Claim.RequestedBytes
 }
 
 func isGrowing(claim *Claim) bool {
@@ -58,7 +58,7 @@ func (c *cluster) stuckClaim() step {
 	for i, slot := range c.Workload.Slots[:min(int(c.Desired), len(c.Workload.Slots))] {
 		claim, name := slot.Claim, c.Names.ClaimName(int32(i))
 		if claim == nil || slot.Pod.running() || claim.Since.IsZero() ||
-			!c.hasElapsed(claim.Since, claimTimeout) && c.stored(v1alpha1.StalledCondition).Reason != VolumeStuckReason {
+			!c.hasElapsed(claim.Since, claimTimeout) && c.storedCondition(v1alpha1.StalledCondition).Reason != VolumeStuckReason {
 			continue
 		}
 		inspect := fmt.Sprintf("run kubectl -n %s describe pvc %s", c.Names.Namespace, name)
@@ -109,7 +109,7 @@ func (c *cluster) growingClaims() []string {
 func (c *cluster) volumesSized() metav1.Condition {
 	small, pending := c.smallClaims(), c.growingClaims()
 	if len(small) > 0 && c.History.ExpansionError != "" {
-		return isNot(v1alpha1.VolumesSizedCondition, ExpansionRefusedReason, fmt.Sprintf("a volume cannot be expanded: %s. "+
+		return falseCondition(v1alpha1.VolumesSizedCondition, ExpansionRefusedReason, fmt.Sprintf("a volume cannot be expanded: %s. "+
 			"Check that its StorageClass has allowVolumeExpansion: true, or set %s back", c.History.ExpansionError,
 			c.specField("storage.size")))
 	}
@@ -117,7 +117,7 @@ func (c *cluster) volumesSized() metav1.Condition {
 		pending = append(pending, action.Name)
 	}
 	if len(pending) > 0 {
-		return isNot(v1alpha1.VolumesSizedCondition, ExpandingReason, "waiting for the expansion of "+strings.Join(pending, ", "))
+		return falseCondition(v1alpha1.VolumesSizedCondition, ExpandingReason, "waiting for the expansion of "+strings.Join(pending, ", "))
 	}
-	return is(v1alpha1.VolumesSizedCondition, SizedReason, "no volume is smaller than desired")
+	return trueCondition(v1alpha1.VolumesSizedCondition, SizedReason, "no volume is smaller than desired")
 }

@@ -28,7 +28,7 @@ func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (errs 
 
 // applier returns an Applier that detects drift against the cache, and for the StatefulSet against the observed copy.
 func (r *Reconciler) applier(cache client.Client, live *liveSet) apply.Applier {
-	return apply.Applier{Client: observedSet{cache, live.set}, Owner: fieldManager, History: r.writes.Of(live.cluster)}
+	return apply.Applier{Client: observedSet{cache, live.statefulSet}, Owner: fieldManager, History: r.writes.Of(live.cluster)}
 }
 
 // observedSet is a client that returns the StatefulSet as the plan saw it, so a later resize is not reverted as drift.
@@ -55,7 +55,7 @@ func (c observedSet) Apply(ctx context.Context, config runtime.ApplyConfiguratio
 }
 
 // applyAndRestart applies the objects, then restarts a member. Any error, except on the PDB, skips the restart.
-func (r *Reconciler) converge(ctx context.Context, cache client.Client, live *liveSet, objects []metav1.Object, step disruption.Step) (errs error) {
+func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, live *liveSet, objects []metav1.Object, step disruption.Step) (errs error) {
 	for _, o := range objects {
 		var err error
 		if pod, isPreflight := o.(*corev1.Pod); isPreflight {

@@ -24,15 +24,15 @@ func TestUpdateDoesNotRecreateAStatefulSetThatWasDeletedMeanwhile(t *testing.T) 
 		set := &appsv1.StatefulSet{ObjectMeta: meta}
 		set.Spec.Selector, set.Spec.Template.Labels = &metav1.LabelSelector{MatchLabels: meta.Labels}, meta.Labels
 		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "etcd", Image: image}}
-		return r.converge(t.Context(), c, live, []metav1.Object{set}, disruption.Step{})
+		return r.applyAndRestart(t.Context(), c, live, []metav1.Object{set}, disruption.Step{})
 	}
 	require.NoError(t, deploy("etcd:1"))
-	live.set = &appsv1.StatefulSet{ObjectMeta: meta}
-	key := client.ObjectKeyFromObject(live.set)
-	require.NoError(t, c.Get(t.Context(), key, live.set))
+	live.statefulSet = &appsv1.StatefulSet{ObjectMeta: meta}
+	key := client.ObjectKeyFromObject(live.statefulSet)
+	require.NoError(t, c.Get(t.Context(), key, live.statefulSet))
 	require.NoError(t, deploy("etcd:2"))
 
-	require.NoError(t, c.Delete(t.Context(), live.set))
+	require.NoError(t, c.Delete(t.Context(), live.statefulSet))
 	if err := deploy("etcd:3"); !apierrors.IsConflict(err) {
 		t.Errorf("got %v, want a conflict", err)
 	}

@@ -53,7 +53,7 @@ func (s *snapshot) readCertificate(name, signer string) {
 }
 
 func (s *snapshot) verify(secret *corev1.Secret, signer string) error {
-	ca, err := s.authority(signer)
+	ca, err := s.parseCA(signer)
 	switch {
 	case err != nil || secret.Name == signer:
 		return err
@@ -63,7 +63,7 @@ func (s *snapshot) verify(secret *corev1.Secret, signer string) error {
 	return ca.Check(secret.Data[corev1.TLSCertKey], s.Now)
 }
 
-func (s *snapshot) authority(name string) (*pki.Authority, error) {
+func (s *snapshot) parseCA(name string) (*pki.Authority, error) {
 	secret := s.secrets[name]
 	if secret == nil {
 		return nil, fmt.Errorf("CA Secret %s not found", name)
@@ -103,7 +103,7 @@ func (s *snapshot) newSecret(request plan.Issue) (*corev1.Secret, error) {
 		secret.Data = map[string][]byte{corev1.TLSCertKey: ca.Cert, corev1.TLSPrivateKeyKey: ca.Key}
 		return secret, nil
 	}
-	ca, err := s.authority(request.Signer)
+	ca, err := s.parseCA(request.Signer)
 	if err != nil {
 		return nil, err
 	}

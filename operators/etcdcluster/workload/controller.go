@@ -66,9 +66,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	result := outcome{condition: p.Condition, rollingOut: s.rollingOut}
 	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
 		result.bootstrapped, result.historyDigest = p.Bootstrapped, p.HistoryDigest
-		err = r.issueAndConverge(ctx, s, p)
+		err = r.issueAndApply(ctx, s, p)
 	}
-	return r.finish(ctx, ec, result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(dryRunErr, err))
+	return r.reportAndRequeue(ctx, ec, result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(dryRunErr, err))
 }
 
 func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {
@@ -78,13 +78,13 @@ func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan
 	return errors.Join(errs, r.remove(ctx, p.Remove))
 }
 
-func (r *Reconciler) issueAndConverge(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {
+func (r *Reconciler) issueAndApply(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {
 	for _, request := range p.Issue {
 		if err := r.issue(ctx, s, request); err != nil {
 			errs, p.Restart = errors.Join(errs, err), disruption.Step{}
 		}
 	}
-	return errors.Join(errs, r.converge(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
+	return errors.Join(errs, r.applyAndRestart(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
 }
 
 // standaloneCluster returns the EtcdCluster if it has spec.managed, or nil. It bypasses the cache to see status.lock.

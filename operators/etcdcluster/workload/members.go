@@ -20,9 +20,9 @@ import (
 
 // liveSet holds a cluster's StatefulSet, pods and other objects as they were read for this reconcile.
 type liveSet struct {
-	cluster    *v1alpha1.EtcdCluster
-	set        *appsv1.StatefulSet // nil if there is none
-	podsByName map[string]*corev1.Pod
+	cluster     *v1alpha1.EtcdCluster
+	statefulSet *appsv1.StatefulSet // nil if there is none
+	podsByName  map[string]*corev1.Pod
 	// objects are those that are deleted with the cluster, in that order.
 	objects []client.Object
 	// replacement describes the pods that the StatefulSet creates.
@@ -32,14 +32,14 @@ type liveSet struct {
 }
 
 // probeAndCheckAdmission probes the members if a pod is outdated, and returns why a new pod is rejected, or "".
-func (r *Reconciler) examine(ctx context.Context, live *liveSet, pods []etcdset.Pod) (refusal string, err error) {
-	w := etcdset.Workload{Spec: etcdset.Spec{Meta: live.set.ObjectMeta}, Deployed: etcdset.ReadDeployed(live.set), Pods: pods}
+func (r *Reconciler) probeAndCheckAdmission(ctx context.Context, live *liveSet, pods []etcdset.Pod) (refusal string, err error) {
+	w := etcdset.Workload{Spec: etcdset.Spec{Meta: live.statefulSet.ObjectMeta}, Deployed: etcdset.ReadDeployed(live.statefulSet), Pods: pods}
 	outdated := w.Outdated()
 	if len(outdated) > 0 {
 		r.probeMembers(ctx, live, pods)
 	}
 	if missing := w.MissingPods(); len(missing) > 0 {
-		return r.createFailure(ctx, live.set, missing), nil
+		return r.findPodCreationError(ctx, live.statefulSet, missing), nil
 	}
 	if len(outdated) == 0 {
 		return "", nil
@@ -74,7 +74,7 @@ func (r *Reconciler) probeMembers(ctx context.Context, live *liveSet, pods []etc
 }
 
 // findPodCreationError returns why members have no pod. A StatefulSet reports a rejected pod or PVC only in events.
-func (r *Reconciler) createFailure(ctx context.Context, set *appsv1.StatefulSet, missing []string) string {
+func (r *Reconciler) findPodCreationError(ctx context.Context, set *appsv1.StatefulSet, missing []string) string {
 	var events corev1.EventList
 	err := r.Direct.List(ctx, &events, client.InNamespace(set.Namespace), client.MatchingFields{"involvedObject.uid": string(set.UID)})
 	if err != nil { // A diagnosis must not hold up repairs.
@@ -107,13 +107,13 @@ func lastCreateEvent(events []corev1.Event, pod string) (last corev1.Event) {
 type uncached struct {
 	client.Client
 
-	direct client.Reader
+	apiReader client.Reader
 }
 
 func (u uncached) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	return u.direct.Get(ctx, key, o, opts...)
+	return u.apiReader.Get(ctx, key, o, opts...)
 }
 
 func (u uncached) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	return u.direct.List(ctx, list, opts...)
+	return u.apiReader.List(ctx, list, opts...)
 }

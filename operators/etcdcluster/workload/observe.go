@@ -43,7 +43,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	}
 	names := plan.Names(ec)
 	if set := new(appsv1.StatefulSet); read(ec.Name, set) {
-		s.StatefulSet, s.set = set, set
+		s.StatefulSet, s.statefulSet = set, set
 	}
 	s.Bootstrap = read(names.BootstrapConfigMap(), &corev1.ConfigMap{})
 	s.Budget = read(ec.Name, &policyv1.PodDisruptionBudget{})
@@ -137,18 +137,18 @@ func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 
 // observeRollout finds the pods that need a restart: those that are outdated, or cannot be resized in place.
 func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error) {
-	if s.set == nil || len(s.Conflicts) > 0 || len(s.set.Spec.Template.Spec.Containers) == 0 {
+	if s.statefulSet == nil || len(s.Conflicts) > 0 || len(s.statefulSet.Spec.Template.Spec.Containers) == 0 {
 		return nil
 	}
-	etcd := s.set.Spec.Template.Spec.Containers[0]
-	s.replacement = podresize.Replacement{Owner: s.set, Container: etcd.Name, Size: etcd.Resources}
+	etcd := s.statefulSet.Spec.Template.Spec.Containers[0]
+	s.replacement = podresize.Replacement{Owner: s.statefulSet, Container: etcd.Name, Size: etcd.Resources}
 	for i := range s.Pods {
-		if pod := &s.Pods[i]; etcdset.IsScaled(s.set) {
+		if pod := &s.Pods[i]; etcdset.IsScaled(s.statefulSet) {
 			progress := podresize.Assess(s.podsByName[pod.Name], etcd.Name, etcd.Resources, s.Now)
 			pod.NeedsResize, s.resizeRecheck = progress.Step == podresize.Recreate, podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
 		}
 	}
-	s.rollingOut = len(etcdset.Workload{Deployed: etcdset.ReadDeployed(s.set), Pods: s.Pods}.Outdated()) > 0
-	s.Refusal, err = r.examine(ctx, &s.liveSet, s.Pods)
+	s.rollingOut = len(etcdset.Workload{Deployed: etcdset.ReadDeployed(s.statefulSet), Pods: s.Pods}.Outdated()) > 0
+	s.Refusal, err = r.probeAndCheckAdmission(ctx, &s.liveSet, s.Pods)
 	return err
 }

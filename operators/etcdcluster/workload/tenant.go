@@ -41,9 +41,9 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	if err != nil && t.Bootstrapping { // The bootstrap ConfigMap may remain, which lets a member start empty.
 		o.bootstrapped, o.historyDigest = false, ""
 	} else {
-		err = errors.Join(err, r.converge(ctx, r.Client, &t.liveSet, p.Apply, p.Restart))
+		err = errors.Join(err, r.applyAndRestart(ctx, r.Client, &t.liveSet, p.Apply, p.Restart))
 	}
-	return r.finish(ctx, t.cluster, o, p.Problem.Recheck(), errors.Join(dryRunErr, err))
+	return r.reportAndRequeue(ctx, t.cluster, o, p.Problem.Recheck(), errors.Join(dryRunErr, err))
 }
 
 // waitForTenant polls while the tenant or its namespace is not found, because namespaces are not watched.
@@ -78,8 +78,8 @@ func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd, p etcdse
 // decideForTenant returns a plan whose Apply includes the preflight pod. If a dry run fails, the plan restarts no member,
 // but still scales them: a hibernation or restore must not wait for a webhook on pods.
 func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcdset.Plan, err error) {
-	if t.set != nil {
-		t.Refusal, err = r.examine(ctx, &t.liveSet, t.Pods)
+	if t.statefulSet != nil {
+		t.Refusal, err = r.probeAndCheckAdmission(ctx, &t.liveSet, t.Pods)
 	}
 	p = etcdset.Decide(t.Workload)
 	if err != nil {
@@ -100,9 +100,9 @@ func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcd
 
 // deleteDedicated deletes a dedicated etcd and its volumes after a rollback. Its tenant then deletes the EtcdCluster.
 func (r *Reconciler) deleteDedicated(ctx context.Context, t *tenantEtcd) (reconcile.Result, error) {
-	_, err := member.DeleteCluster(ctx, r.Client, t.set, t.objects)
+	_, err := member.DeleteCluster(ctx, r.Client, t.statefulSet, t.objects)
 	reason, message := etcdset.DeletedReason, "the members and their volumes are deleted"
-	if err != nil || t.set != nil || len(t.Pods) > 0 || t.Claims.Count > 0 {
+	if err != nil || t.statefulSet != nil || len(t.Pods) > 0 || t.Claims.Count > 0 {
 		reason, message = etcdset.ProgressingReason, "deleting the members and their volumes"
 	}
 	return reconcile.Result{RequeueAfter: deletionInterval}, errors.Join(err, r.reportProblem(ctx, t.cluster, reason, message))

@@ -89,7 +89,7 @@ func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (err
 		return err == nil
 	}
 	if set := new(appsv1.StatefulSet); read(t.names.Name, set) {
-		t.set, t.Deployed, t.replacement.Owner = set, etcdset.ReadDeployed(set), set
+		t.statefulSet, t.Deployed, t.replacement.Owner = set, etcdset.ReadDeployed(set), set
 	}
 	if service := new(corev1.Service); read(t.names.Name, service) {
 		t.SavedHistory = etcdset.ReadHistory(service.Annotations)

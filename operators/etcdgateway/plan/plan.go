@@ -14,8 +14,8 @@ import (
 const MinReplicas = 2
 
 const (
-	restPeriod, problemPeriod, startPeriod = 30 * time.Second, 10 * time.Second, time.Second
-	detachPeriod                           = 2 * time.Second
+	steadyPeriod, problemPeriod, startPeriod = 30 * time.Second, 10 * time.Second, time.Second
+	detachPeriod                             = 2 * time.Second
 	// startGrace is how long a new pod is polled at startPeriod.
 	startGrace = time.Minute
 )
@@ -71,7 +71,7 @@ func Status(o Observed) (*v1alpha1.EtcdGatewayStatus, time.Duration) {
 	if last := o.Cluster.Status.Gateway; last != nil && o.ConfigVersion == 0 { // A lost configuration is rebuilt from these.
 		s.Backends, s.Routes = last.Backends, last.Routes
 	}
-	recheck := restPeriod
+	recheck := steadyPeriod
 	if o.Detaching {
 		recheck = detachPeriod
 	}
@@ -105,7 +105,7 @@ func membersOf(o Observed, r Replica) int32 {
 func recheckOf(o Observed, r Replica, applied bool) time.Duration {
 	switch {
 	case !r.Running || applied && r.HasCredentials && r.Problem == "":
-		return restPeriod
+		return steadyPeriod
 	case o.Now.Sub(r.Created) < startGrace:
 		return startPeriod
 	}

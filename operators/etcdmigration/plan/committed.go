@@ -134,7 +134,7 @@ func (d *decision) cleanUp() phase.Outcome {
 			"has %d bytes after defragmentation", d.spec.Target.Name, resource, task.Result.Keys, d.spec.Source.Name,
 			task.Result.SizeBytes))
 	}
-	if wait := disruption.Of(d.Tenant, d.Source.Object).Wait(disruption.Cleanup); wait != "" && !task.Exists {
+	if wait := disruption.Of(d.Tenant, d.Source.Object).WaitMessage(disruption.Cleanup); wait != "" && !task.Exists {
 		return d.waitOrStall(OperationInProgressReason, "the cleanup is %s", wait)
 	}
 	return cmp.Or(d.runPod(CleanupRole),

@@ -139,7 +139,7 @@ func readOnlyMessage(c *v1alpha1.EtcdCluster) string {
 
 // awaitConflicts waits for conflicting operations, even after claiming: the tenant controller may see claims late.
 func (d *decision) awaitConflicts() phase.Outcome {
-	wait := disruption.OfOthers(string(d.Migration.UID), d.Tenant, d.Source.Object, d.Target.Object).Wait(disruption.Migration)
+	wait := disruption.OfOthers(string(d.Migration.UID), d.Tenant, d.Source.Object, d.Target.Object).WaitMessage(disruption.Migration)
 	switch {
 	case d.spec.DryRun: // A dry run disrupts nothing, so it need not wait.
 	case wait != "":

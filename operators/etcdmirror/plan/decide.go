@@ -98,7 +98,7 @@ func (d *decision) cleanUp() Plan {
 	d.plan.Workload, d.status.LastHandledReconcileAt = Remove, d.Request
 	deleted := d.Mirror.DeletionTimestamp
 	if deleted == nil {
-		d.plan.Conditions = d.promoted().Result("").Conditions
+		d.plan.Conditions = d.completePromotion().Result("").Conditions
 	}
 	if !slices.Contains(d.Mirror.Finalizers, Finalizer) {
 		return d.plan
@@ -110,7 +110,7 @@ func (d *decision) cleanUp() Plan {
 }
 
 // runAgents plans to keep the agent pods running, and proceeds if one has responded.
-func (d *decision) run(workload Workload) phase.Outcome {
+func (d *decision) runAgents(workload Workload) phase.Outcome {
 	if d.SetupProblem.Reason == "" {
 		d.plan.Workload = workload
 	}

@@ -16,7 +16,7 @@ const catchUpTimeout = 10 * time.Second
 
 // mirror is the phase that replicates. It proceeds only when a promotion is requested, which must not need the source.
 func (d *decision) mirror() phase.Outcome {
-	waiting := d.run(Run)
+	waiting := d.runAgents(Run)
 	r := d.agent.Report
 	switch {
 	case r == nil:
@@ -87,7 +87,7 @@ func (d *decision) checkLag() phase.Outcome {
 
 // catchUp waits for the writes that the source acknowledged before the promotion was requested.
 func (d *decision) catchUp() phase.Outcome {
-	d.run(Run) // The next phase reports a missing agent.
+	d.runAgents(Run) // The next phase reports a missing agent.
 	start := cmp.Or(d.status.PhaseStartTime, &metav1.Time{}).Time
 	caughtUp := d.status.SyncedUntil != nil && d.status.SyncedUntil.After(start)
 	if caughtUp || !d.status.SourceReachable || d.agent.Report != nil && d.agent.Report.Promoted || d.Now.Sub(start) >= catchUpTimeout {
@@ -100,14 +100,14 @@ func (d *decision) promote() phase.Outcome {
 	if d.spec.Learner != nil {
 		return d.promoteLearner()
 	}
-	waiting := d.run(Run)
+	waiting := d.runAgents(Run)
 	r := d.agent.Report
 	switch {
 	case r == nil:
 		return waiting
 	case r.Promoted:
 		d.status.TargetRevision = r.TargetRevision
-		return d.promoted()
+		return d.completePromotion()
 	}
 	d.plan.Promote = d.agent.Name
 	switch {
@@ -121,11 +121,11 @@ func (d *decision) promote() phase.Outcome {
 }
 
 func (d *decision) promoteLearner() phase.Outcome {
-	waiting := d.run(Serve) // The learner's etcd stops, and its agent serves the database to an EtcdRestore.
+	waiting := d.runAgents(Serve) // The learner's etcd stops, and its agent serves the database to an EtcdRestore.
 	switch r := d.agent.Report; {
 	case d.Restore != nil:
 		d.status.TargetRevision = d.Restore.Status.NewRevision
-		return phase.First(d.awaitRestore, d.promoted)
+		return phase.First(d.awaitRestore, d.completePromotion)
 	case r == nil:
 		return waiting
 	case !r.Promoted && r.Started:
@@ -136,7 +136,7 @@ func (d *decision) promoteLearner() phase.Outcome {
 	})
 }
 
-func (d *decision) promoted() phase.Outcome {
+func (d *decision) completePromotion() phase.Outcome {
 	d.status.Leader = ""
 	return phase.Succeed(v1alpha1.MirrorPromoted, fmt.Sprintf("EtcdCluster %s is ready for clients. Possible loss: %s",
 		d.spec.Target.Name, d.status.PossibleLoss))

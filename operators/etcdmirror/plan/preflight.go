@@ -14,7 +14,7 @@ import (
 // preflight checks both clusters. It stalls instead of failing, so the mirror starts once the cause is removed.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkClusters, d.checkLearner, d.checkExclusive, d.checkSetup, d.awaitRestore,
-		func() phase.Outcome { return d.run(Run) }, d.awaitAgentStart)
+		func() phase.Outcome { return d.runAgents(Run) }, d.awaitAgentStart)
 }
 
 func (d *decision) checkSetup() phase.Outcome { return agentpod.Block(d.SetupProblem) }

@@ -109,7 +109,7 @@ func RetryCreation(workload *metav1.ObjectMeta, now time.Time) {
 
 func (w Workload) statefulSet(objects Set, template corev1.PodTemplateSpec, history History) *appsv1.StatefulSet {
 	claim := metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: w.Spec.Meta.Labels, Annotations: w.Spec.Meta.Annotations}
-	set := objects.StatefulSet(w.scale(), template, Claim(claim, w.Spec.Storage))
+	set := objects.StatefulSet(w.statefulSetReplicas(), template, Claim(claim, w.Spec.Storage))
 	metav1.SetMetaDataAnnotation(&set.ObjectMeta, HistoryAnnotation, history.Annotation())
 	if w.Refusal != "" && len(w.MissingPods()) > 0 {
 		RetryCreation(&set.ObjectMeta, w.Now)

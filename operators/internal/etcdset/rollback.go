@@ -101,12 +101,12 @@ func (w Workload) isResuming() bool {
 	if woke := w.Cluster.Status.WakeTime; woke != nil && w.Deployed.Spec != nil && w.Refusal == "" {
 		since = timeutil.Later(since, woke.Time)
 	}
-	return w.Now.Before(since.Add(startTimeout)) && w.Deployed.ReadyReplicas < w.scale() &&
+	return w.Now.Before(since.Add(startTimeout)) && w.Deployed.ReadyReplicas < w.statefulSetReplicas() &&
 		!slices.ContainsFunc(w.Pods, fails)
 }
 
 func (w Workload) allReadyWith(hash string) bool {
-	return w.scale() > 0 && len(w.Pods) >= int(w.scale()) &&
+	return w.statefulSetReplicas() > 0 && len(w.Pods) >= int(w.statefulSetReplicas()) &&
 		!slices.ContainsFunc(w.Pods, func(p Pod) bool { return !p.Ready || p.Terminating || p.Hash != hash })
 }
 

@@ -141,7 +141,7 @@ func (w Workload) Replicas() int32 {
 }
 
 // statefulSetReplicas is the StatefulSet's new spec.replicas.
-func (w Workload) scale() int32 {
+func (w Workload) statefulSetReplicas() int32 {
 	if w.isStopped() {
 		return 0
 	}

@@ -78,7 +78,7 @@ func PlaceLike(pod *corev1.PodSpec, other corev1.PodSpec) {
 }
 
 // DifferOnlyInVersion reports whether two images have the same name, but differ in their tags or digests.
-func OtherVersion(a, b string) bool {
+func DifferOnlyInVersion(a, b string) bool {
 	name := func(image string) string {
 		image, _, _ = strings.Cut(image, "@")
 		folder, base := path.Split(image)

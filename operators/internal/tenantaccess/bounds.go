@@ -33,7 +33,7 @@ var errResponseTooLarge = fmt.Errorf("%w: a response is larger than %d MiB", Err
 var largeResponses = make(chan struct{}, 2)
 
 // boundedTransport is an http.RoundTripper that enforces the limits for one connection.
-type bounded struct {
+type boundedTransport struct {
 	next            *http.Transport
 	factor          int64
 	requests, bytes atomic.Int64
@@ -43,7 +43,7 @@ type bounded struct {
 	decoding []func()
 }
 
-func (b *bounded) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b *boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	b.releaseSlots() // A new request means that the caller has decoded the earlier responses.
 	if limit := maxRequests * b.factor; b.requests.Add(1) > limit {
 		if r.Body != nil {
@@ -63,7 +63,7 @@ func (b *bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-func (b *bounded) releaseSlots() {
+func (b *boundedTransport) releaseSlots() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, release := range b.decoding {
@@ -72,7 +72,7 @@ func (b *bounded) releaseSlots() {
 	b.decoding = nil
 }
 
-func (b *bounded) close() {
+func (b *boundedTransport) close() {
 	b.releaseSlots()
 	b.next.CloseIdleConnections()
 }
@@ -80,7 +80,7 @@ func (b *bounded) close() {
 // boundedBody counts a response after decompression.
 type boundedBody struct {
 	io.ReadCloser
-	connection *bounded
+	connection *boundedTransport
 	done       <-chan struct{}
 	cancel     context.CancelFunc
 	// streamed is true for a response whose readers do not hold it whole.

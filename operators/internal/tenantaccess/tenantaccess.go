@@ -51,11 +51,11 @@ var Admin = Identity{User: "metapilot:controller", Groups: []string{plan.AdminGr
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Option changes how a connection is made.
-type Option func(*bounded)
+type Option func(*boundedTransport)
 
 // WithDialer replaces the network dialer. A nil dialer keeps the default.
 func WithDialer(dial Dialer) Option {
-	return func(b *bounded) {
+	return func(b *boundedTransport) {
 		if dial != nil {
 			b.next.DialContext = dial
 		}
@@ -63,7 +63,7 @@ func WithDialer(dial Dialer) Option {
 }
 
 // Bulk raises the limits, to read all objects of a resource. Use it only for work that a tenant's admin cannot start.
-func Bulk(b *bounded) { b.factor = bulkFactor }
+func Bulk(b *boundedTransport) { b.factor = bulkFactor }
 
 // Connection reaches a tenant's API for ten minutes. Build further clients from both Config and HTTPClient: Config
 // alone has no credentials.
@@ -74,7 +74,7 @@ type Connection struct {
 	// CABundle has the CAs that clients of the tenant must trust, in PEM. There are two during a rotation.
 	CABundle []byte
 
-	transport *bounded
+	transport *boundedTransport
 }
 
 // Clientset builds the typed clients.
@@ -88,7 +88,7 @@ func (c *Connection) Close() { c.transport.close() }
 
 // Open is Connect for a caller that has the credentials. It leaves CABundle empty.
 func Open(tc *v1alpha1.TenantCluster, tlsConfig *tls.Config, options ...Option) (_ *Connection, err error) {
-	b := &bounded{factor: 1, next: &http.Transport{
+	b := &boundedTransport{factor: 1, next: &http.Transport{
 		TLSClientConfig: tlsConfig, ForceAttemptHTTP2: true, MaxResponseHeaderBytes: maxHeaderBytes,
 		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSHandshakeTimeout: dialTimeout, IdleConnTimeout: requestTimeout,
 	}}

@@ -88,7 +88,7 @@ func Decide(o Observed) []GroupPlan {
 			active = append(active, g)
 			d.rollOut(g)
 			d.assess(g)
-			d.measure(g)
+			d.computeLoads(g)
 		}
 	}
 	d.placeDemand(active)

@@ -67,7 +67,7 @@ func (d *decision) collectGrowth(t *target) {
 		if node == nil || nodefit.IsFinished(pod) || pod.DeletionTimestamp != nil || !t.owns(pod) {
 			continue
 		}
-		if larger := t.grown(pod, node); larger != nil {
+		if larger := t.scaledUpPod(pod, node); larger != nil {
 			d.demand = append(d.demand, &demand{
 				kind: blockedGrowth, description: "scale-up of pod " + podName(pod), pod: larger, running: pod, target: t,
 				volumes: d.volumesAfterMove(pod),

@@ -25,7 +25,7 @@ func (d *decision) followOperations(g *group) {
 		switch op := g.operations[p]; {
 		case op == nil: // The group has no operation with this purpose.
 		case op.DeletionTimestamp != nil:
-			g.progress(p.reason(), "waiting for the deletion of NodeOperation "+op.Name)
+			g.setProgressing(p.reason(), "waiting for the deletion of NodeOperation "+op.Name)
 		default:
 			d.follow(g, p, op)
 		}
@@ -58,7 +58,7 @@ func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
 	node := d.drainedNode(op)
 	switch {
 	case node == nil:
-		g.drop(op)
+		g.deleteOperation(op)
 	case !op.Finished():
 		d.followDrain(g, p, op, node)
 	case op.Status.Phase != v1alpha1.NodeOperationSucceeded:
@@ -66,9 +66,9 @@ func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
 		if ready := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.ReadyCondition); ready != nil {
 			failure += ": " + ready.Message
 		}
-		d.backOffAndDrop(g, op, failure)
+		d.backOffAndDelete(g, op, failure)
 	case p == move, p == relief: // These only move a pod, so the node stays.
-		d.backOffAndDrop(g, op, "")
+		d.backOffAndDelete(g, op, "")
 	default:
 		d.removeNode(g, p, op, node)
 	}
@@ -78,12 +78,12 @@ func (d *decision) followDrain(g *group, p purpose, op *v1alpha1.NodeOperation, 
 	stalled := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.StalledCondition)
 	switch {
 	case !g.allows(p) || d.obsolete(g, p, node):
-		g.drop(op)
-	case p == scaleIn && g.granted+g.denied > 0: // The group needs more nodes again.
-		d.backOffAndDrop(g, op, "")
+		g.deleteOperation(op)
+	case p == scaleIn && g.nodesToRequest+g.nodesDenied > 0: // The group needs more nodes again.
+		d.backOffAndDelete(g, op, "")
 	case stalled == nil: // The drain is making progress.
 	case op.Status.Phase == v1alpha1.NodeOperationPlanning && d.Now.Sub(stalled.LastTransitionTime.Time) >= blockedTimeout:
-		d.backOffAndDrop(g, op, stalled.Message)
+		d.backOffAndDelete(g, op, stalled.Message)
 	default:
 		g.stall(ReasonDrainBlocked, "NodeOperation "+op.Name+": "+stalled.Message)
 	}
@@ -113,11 +113,11 @@ func (d *decision) removeNode(g *group, p purpose, op *v1alpha1.NodeOperation, n
 	switch machine := g.machines[node.Name]; {
 	case !node.Spec.Unschedulable || len(d.movablePods(node.Name)) > 0:
 		if waited >= cacheGrace {
-			d.backOffAndDrop(g, op, "it was uncordoned or has received pods after its drain, so it was not removed")
+			d.backOffAndDelete(g, op, "it was uncordoned or has received pods after its drain, so it was not removed")
 		}
 		return
 	case d.dataLostWith(node.Name) != "":
-		d.backOffAndDrop(g, op, d.dataLostWith(node.Name))
+		d.backOffAndDelete(g, op, d.dataLostWith(node.Name))
 		return
 	case machine != nil && !machine.Deleting && g.mayRemove(p, machine):
 		g.removeMachine(p, machine)
@@ -141,7 +141,7 @@ func (g *group) removeMachine(p purpose, machine *Machine) {
 		g.out.DeleteMachine = machine
 	case deployment.rollingOut() && int(deployment.Replicas) >= len(deployment.Machines):
 		g.out.DeleteMachine = machine // Cluster API replaces it, but a scale-down could delete another Machine.
-	case !deployment.settled(machine): // Wait, because a scale-down could delete another Machine.
+	case !deployment.canScaleDownSafely(machine): // Wait, because a scale-down could delete another Machine.
 	case !machine.Marked:
 		g.out.MarkMachine = machine
 	default:

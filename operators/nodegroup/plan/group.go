@@ -62,21 +62,21 @@ type group struct {
 	// inactive is true if the group is invalid or paused. It then only cancels what it has started.
 	inactive bool
 
-	machines     map[string]*Machine // by node
-	unjoined     *Machine            // the first that has no node in the group and is not being deleted
-	providerOK   bool                // the provider can add and remove nodes
-	joinTimedOut bool                // requested nodes have not joined within spec.scaleOut.timeout
-	breakerOpen  bool                // so many nodes have failed that none is drained
-	size         int32               // nodes that stay, and upcoming ones
-	upcoming     int32               // nodes that were requested or are starting
-	granted      int32               // further nodes to request
-	denied       int32               // further nodes that cannot be requested
-	unhealthy    []*corev1.Node
-	outdated     []*corev1.Node
-	replace      *corev1.Node // the next node to repair or upgrade
-	replaceFor   purpose
-	loads        map[string]load            // by node; nil without packing
-	packing      *v1alpha1.NodeGroupPacking // the group's spec.packing, or else that of the catch-all group
+	machines       map[string]*Machine // by node
+	unjoined       *Machine            // the first that has no node in the group and is not being deleted
+	providerOK     bool                // the provider can add and remove nodes
+	joinTimedOut   bool                // requested nodes have not joined within spec.scaleOut.timeout
+	breakerOpen    bool                // so many nodes have failed that none is drained
+	size           int32               // nodes that stay, and upcoming ones
+	upcoming       int32               // nodes that were requested or are starting
+	nodesToRequest int32               // further nodes to request
+	nodesDenied    int32               // further nodes that cannot be requested
+	unhealthy      []*corev1.Node
+	outdated       []*corev1.Node
+	replace        *corev1.Node // the next node to repair or upgrade
+	replaceFor     purpose
+	loads          map[string]load            // by node; nil without packing
+	packing        *v1alpha1.NodeGroupPacking // the group's spec.packing, or else that of the catch-all group
 
 	stalled, busy phase.Outcome // the first causes found for Stalled and for Reconciling
 	notes         []string
@@ -98,7 +98,7 @@ func (d *decision) newGroup(observed Group) *group {
 	return g
 }
 
-func (g *group) set(conditionType string, ok bool, reason, message string) {
+func (g *group) setCondition(conditionType string, ok bool, reason, message string) {
 	g.out.Status.Conditions = append(g.out.Status.Conditions, phase.Condition(conditionType, ok, reason, message))
 }
 
@@ -106,7 +106,7 @@ func (g *group) stall(reason, message string) {
 	g.stalled = cmp.Or(g.stalled, phase.Stall(reason, message))
 }
 
-func (g *group) progress(reason, message string) {
+func (g *group) setProgressing(reason, message string) {
 	g.busy = cmp.Or(g.busy, phase.Wait(reason, message))
 }
 

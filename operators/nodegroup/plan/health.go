@@ -93,7 +93,7 @@ func (d *decision) checkBreaker(g *group) {
 	if failures := d.tooManyFailures(g); failures != "" {
 		message := failures + ", which exceeds spec.repair.maxUnhealthyPercent, so no node is drained; look for a common cause"
 		g.breakerOpen, status.BreakerClosesAt = true, nil
-		g.set(v1alpha1.NodesHealthyCondition, false, ReasonBreakerOpen, message)
+		g.setCondition(v1alpha1.NodesHealthyCondition, false, ReasonBreakerOpen, message)
 		g.stall(ReasonBreakerOpen, message)
 		return
 	}
@@ -104,17 +104,17 @@ func (d *decision) checkBreaker(g *group) {
 	if closes := status.BreakerClosesAt; closes != nil && d.Now.Before(closes.Time) && !g.Retry {
 		message := "nodes have recovered, and drains resume at " + closes.UTC().Format(time.RFC3339)
 		g.breakerOpen = true
-		g.set(v1alpha1.NodesHealthyCondition, false, ReasonBreakerOpen, message)
-		g.progress(ReasonBreakerOpen, message)
+		g.setCondition(v1alpha1.NodesHealthyCondition, false, ReasonBreakerOpen, message)
+		g.setProgressing(ReasonBreakerOpen, message)
 		return
 	}
 	status.BreakerClosesAt = nil
 	if len(g.unhealthy) > 0 {
-		g.set(v1alpha1.NodesHealthyCondition, false, ReasonNodesNotReady, "not Ready: "+names(g.unhealthy))
+		g.setCondition(v1alpha1.NodesHealthyCondition, false, ReasonNodesNotReady, "not Ready: "+names(g.unhealthy))
 		g.note("not Ready: %s", names(g.unhealthy))
 		return
 	}
-	g.set(v1alpha1.NodesHealthyCondition, true, ReasonHealthy, "no node has failed")
+	g.setCondition(v1alpha1.NodesHealthyCondition, true, ReasonHealthy, "no node has failed")
 }
 
 // checkJoinTimeout sets g.joinTimedOut if requested nodes are overdue. Each new node restarts the timeout.
@@ -156,7 +156,7 @@ func (d *decision) nextToReplace(g *group, p purpose) *corev1.Node {
 	if !g.mayDrain() || g.operations[p] != nil {
 		return nil
 	}
-	g.progress(p.reason(), fmt.Sprintf("preparing to %s %s", p, names(candidates)))
+	g.setProgressing(p.reason(), fmt.Sprintf("preparing to %s %s", p, names(candidates)))
 	for _, node := range candidates {
 		if lost := d.dataLostWith(node.Name); lost != "" {
 			g.stall(ReasonDrainBlocked, fmt.Sprintf("cannot %s node %s: %s", p, node.Name, lost))

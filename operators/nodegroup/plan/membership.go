@@ -52,7 +52,7 @@ func (d *decision) selectNodes(g *group) {
 func (g *group) refuse(reason, message string) {
 	g.inactive = true
 	g.stall(reason, message)
-	g.set(v1alpha1.NodesSelectedCondition, false, reason, message)
+	g.setCondition(v1alpha1.NodesSelectedCondition, false, reason, message)
 }
 
 // parseSelector sets the group's selector, or refuses the group if it may not select any node.
@@ -83,11 +83,11 @@ func (d *decision) checkMembership(g *group) {
 	case problem != "":
 		g.refuse(ReasonInvalidSpec, problem)
 	case len(g.nodes) > 0 || g.Spec.CatchAll:
-		g.set(v1alpha1.NodesSelectedCondition, true, ReasonSelected, "the selector matches "+render.Count(len(g.nodes), "node"))
+		g.setCondition(v1alpha1.NodesSelectedCondition, true, ReasonSelected, "the selector matches "+render.Count(len(g.nodes), "node"))
 	case g.Spec.Provider == nil:
 		g.refuse(ReasonSelectsNothing, missing+"; correct spec.selector, or set spec.provider to create nodes")
 	default:
-		g.set(v1alpha1.NodesSelectedCondition, false, ReasonSelectsNothing,
+		g.setCondition(v1alpha1.NodesSelectedCondition, false, ReasonSelectsNothing,
 			missing+"; the provider's nodes must join with them")
 	}
 }

@@ -47,7 +47,7 @@ func nodeOf(op *v1alpha1.NodeOperation) string {
 	return op.Spec.Nodes.Names[0]
 }
 
-func (g *group) start(p purpose, node string, pods ...v1alpha1.PodReference) *v1alpha1.NodeOperation {
+func (g *group) createOperation(p purpose, node string, pods ...v1alpha1.PodReference) *v1alpha1.NodeOperation {
 	op := &v1alpha1.NodeOperation{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: g.Namespace, Name: g.Name + "." + string(p), Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name},
@@ -83,14 +83,14 @@ func (d *decision) startOperations(g *group) {
 	if g.allows(move) && g.operations[move] == nil {
 		d.startMove(g)
 	}
-	if g.allows(scaleIn) && g.quiet() && (g.Deployment == nil || g.Deployment.settled(nil)) {
+	if g.allows(scaleIn) && g.isIdle() && (g.Deployment == nil || g.Deployment.canScaleDownSafely(nil)) {
 		d.startScaleIn(g)
 	}
 }
 
 // isIdle reports whether the group has no operation and no unhealthy or pending node, so a non-urgent drain may start.
-func (g *group) quiet() bool {
-	return len(g.operations) == 0 && len(g.unhealthy) == 0 && g.upcoming+g.granted == 0
+func (g *group) isIdle() bool {
+	return len(g.operations) == 0 && len(g.unhealthy) == 0 && g.upcoming+g.nodesToRequest == 0
 }
 
 // startReplacement drains a node once all its pods fit elsewhere.
@@ -105,8 +105,8 @@ func (d *decision) startReplacement(g *group) {
 		}
 		return
 	}
-	if g.replaceFor == repair || g.quiet() {
-		g.start(g.replaceFor, g.replace.Name)
+	if g.replaceFor == repair || g.isIdle() {
+		g.createOperation(g.replaceFor, g.replace.Name)
 	}
 }
 
@@ -160,7 +160,7 @@ func (d *decision) startScaleIn(g *group) {
 	})
 	if len(removable) > 0 && !draining && !d.shrinking && d.Now.Sub(removable[0].Since.Time) >= g.Spec.ScaleIn.After.Duration {
 		d.shrinking = true
-		g.start(scaleIn, removable[0].Name)
+		g.createOperation(scaleIn, removable[0].Name)
 	}
 }
 
@@ -178,10 +178,10 @@ func hasBackoff(backoffs []v1alpha1.NodeGroupBackoff, node, component string) bo
 const backoff = 30 * time.Minute
 
 // backOffAndDelete records a backoff against repeating an operation, and deletes the operation once that is stored.
-func (d *decision) backOffAndDrop(g *group, op *v1alpha1.NodeOperation, failure string) {
+func (d *decision) backOffAndDelete(g *group, op *v1alpha1.NodeOperation, failure string) {
 	node, component := nodeOf(op), op.Annotations[componentAnnotation]
 	if hasBackoff(g.Status.Backoffs, node, component) {
-		g.drop(op)
+		g.deleteOperation(op)
 	} else {
 		g.out.Status.Backoffs = append(g.out.Status.Backoffs, v1alpha1.NodeGroupBackoff{
 			Node: node, Component: component, Message: failure, Until: metav1.NewTime(d.Now.Add(backoff).Truncate(time.Second)),
@@ -190,7 +190,7 @@ func (d *decision) backOffAndDrop(g *group, op *v1alpha1.NodeOperation, failure 
 }
 
 // deleteOperation deletes an operation. If it has not finished, that cancels it and uncordons its node.
-func (g *group) drop(op *v1alpha1.NodeOperation) {
+func (g *group) deleteOperation(op *v1alpha1.NodeOperation) {
 	g.out.DeleteOperations = append(g.out.DeleteOperations, op)
 }
 

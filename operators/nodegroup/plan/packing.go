@@ -24,7 +24,7 @@ func (g *group) packs() bool {
 }
 
 // computeLoads compares each node's usage and memory requests with the limits of packing.
-func (d *decision) measure(g *group) {
+func (d *decision) computeLoads(g *group) {
 	if g.packing == nil || g.packing.Mode == v1alpha1.ModeOff {
 		return
 	}
@@ -53,7 +53,7 @@ func (d *decision) measure(g *group) {
 }
 
 // reservePackingHeadroom caps the simulated free capacity of packed nodes, so that moves leave some for load spikes.
-func reserve(cluster *nodefit.Cluster, groups []*group) {
+func reservePackingHeadroom(cluster *nodefit.Cluster, groups []*group) {
 	for _, g := range groups {
 		for name, l := range g.loads {
 			if g.packs() {

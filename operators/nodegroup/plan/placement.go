@@ -31,7 +31,7 @@ func (d *decision) placeDemand(groups []*group) {
 		}
 	}
 	slices.SortStableFunc(p.groups, cheaperFirst)
-	reserve(p.cluster, groups)
+	reservePackingHeadroom(p.cluster, groups)
 	unplaced := slices.DeleteFunc(slices.Clone(d.demand), p.placeOnExisting)
 	p.addExpectedNodes()
 	unplaced = slices.DeleteFunc(unplaced, func(dem *demand) bool {
@@ -54,7 +54,7 @@ func (d *decision) leaveToAutoscaler(dem *demand) bool {
 	if home := d.groupOf[dem.running.Spec.NodeName]; home == nil || !home.packs() || home != g && home.Spec.Provider != nil {
 		return false
 	}
-	dem.group, g.granted = g, 1
+	dem.group, g.nodesToRequest = g, 1
 	return true
 }
 
@@ -84,7 +84,7 @@ func (p *placement) placeOnExisting(dem *demand) bool {
 // mayGrow reports whether another node may be requested. A timeout does not stop an autoscaler, which has alternatives.
 func (g *group) mayGrow() bool {
 	return g.providerOK && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto && (!g.joinTimedOut || g.hasPlaceholders()) &&
-		g.size+g.granted < g.Spec.MaxNodes
+		g.size+g.nodesToRequest < g.Spec.MaxNodes
 }
 
 // addExpectedNodes simulates the nodes that are already requested, and those still needed to reach spec.minNodes. The
@@ -94,12 +94,12 @@ func (p *placement) addExpectedNodes() {
 		for i := int32(0); i < g.upcoming && !g.joinTimedOut; i++ {
 			p.addNode(g)
 		}
-		for !g.hasPlaceholders() && g.size+g.granted+g.denied < g.Spec.MinNodes {
+		for !g.hasPlaceholders() && g.size+g.nodesToRequest+g.nodesDenied < g.Spec.MinNodes {
 			if !g.mayGrow() {
-				g.denied++
+				g.nodesDenied++
 				continue
 			}
-			g.granted++
+			g.nodesToRequest++
 			p.addNode(g)
 		}
 	}
@@ -139,9 +139,9 @@ func (p *placement) placeOnNewNode(dem *demand, g *group) bool {
 	p.cluster.Add(dem.pod, name)
 	dem.group = g
 	if dem.denied {
-		g.denied++
+		g.nodesDenied++
 	} else {
-		g.granted++
+		g.nodesToRequest++
 	}
 	return true
 }

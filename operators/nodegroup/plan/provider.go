@@ -97,7 +97,7 @@ func (g *group) replaceable(node *corev1.Node) bool {
 
 // canScaleDownSafely reports whether a scale-down by one would delete only the Machine that we mark (except, or nil if
 // none is chosen yet). It is false in a rollout, when Cluster API picks a MachineSet regardless of the mark.
-func (d *Deployment) settled(except *Machine) bool {
+func (d *Deployment) canScaleDownSafely(except *Machine) bool {
 	return d.Current && int(d.Replicas) == len(d.Machines) && !slices.ContainsFunc(d.Machines, func(m Machine) bool {
 		return m.Deleting || m.Outdated || m.Marked && (except == nil || m.Name != except.Name)
 	})

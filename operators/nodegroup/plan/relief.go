@@ -127,7 +127,7 @@ func (d *decision) startRelief(g *group) {
 
 func (g *group) startPodMove(p purpose, dem *demand, component string) {
 	needs := nodefit.Requests(dem.pod)
-	op := g.start(p, dem.running.Spec.NodeName, v1alpha1.PodReference{Namespace: dem.running.Namespace, Name: dem.running.Name})
+	op := g.createOperation(p, dem.running.Spec.NodeName, v1alpha1.PodReference{Namespace: dem.running.Namespace, Name: dem.running.Name})
 	op.Annotations = map[string]string{
 		componentAnnotation:   component,
 		movedCPUAnnotation:    strconv.FormatInt(needs.Cpu().MilliValue(), 10),

@@ -38,19 +38,19 @@ func (d *decision) rollOut(g *group) {
 	}
 	state.Updated = 0
 	for _, node := range g.nodes {
-		if sameMetadata(node, g.updated(node)) {
+		if sameMetadata(node, g.withTemplateMetadata(node)) {
 			state.Updated++
 		}
 	}
 }
 
 // withTemplateMetadata returns a copy of the node with the template's labels and taints, outside any rollout batch.
-func (g *group) updated(node *corev1.Node) *corev1.Node {
+func (g *group) withTemplateMetadata(node *corev1.Node) *corev1.Node {
 	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
 }
 
 // withStableMetadata returns a copy of the node with the stable revision's labels and taints, if that selects the node.
-func (g *group) stable(node *corev1.Node) *corev1.Node {
+func (g *group) withStableMetadata(node *corev1.Node) *corev1.Node {
 	if stable := g.out.Status.Rollout.Stable; stable != nil {
 		selector, err := metav1.LabelSelectorAsSelector(&stable.Selector)
 		if err == nil && selector.Matches(labels.Set(node.Labels)) {
@@ -64,7 +64,7 @@ func (g *group) stable(node *corev1.Node) *corev1.Node {
 func (g *group) keepStable(include func(*corev1.Node) bool) {
 	reverting := g.out.Status.Rollout.Failure != ""
 	for _, node := range g.nodes {
-		after := g.stable(node)
+		after := g.withStableMetadata(node)
 		sameRecord := node.Annotations[AppliedAnnotation] == after.Annotations[AppliedAnnotation]
 		if include(node) && (!sameMetadata(node, after) || reverting && !sameRecord) {
 			g.update(node, after)
@@ -77,7 +77,7 @@ func (d *decision) advance(g *group) (complete bool) {
 	state := &g.out.Status.Rollout
 	var remaining, done []*corev1.Node
 	for _, node := range g.nodes {
-		if !sameMetadata(node, g.updated(node)) {
+		if !sameMetadata(node, g.withTemplateMetadata(node)) {
 			remaining = append(remaining, node)
 		} else if appliedTo(node).Revision == state.Revision {
 			done = append(done, node)
@@ -89,7 +89,7 @@ func (d *decision) advance(g *group) (complete bool) {
 	case failure != "":
 		state.Failure = failure
 	case waiting != "" || d.Now.Sub(started) < g.Spec.Rollout.Soak.Duration:
-		g.progress(ReasonRollingOut, cmp.Or(waiting, "watching "+names(batch)+" with the new labels and taints"))
+		g.setProgressing(ReasonRollingOut, cmp.Or(waiting, "watching "+names(batch)+" with the new labels and taints"))
 	case len(remaining) == 0:
 		return true
 	default:
@@ -136,5 +136,5 @@ func (d *decision) startBatch(g *group, remaining []*corev1.Node, canary bool) {
 		g.update(node, withMetadata(node, g.Spec.Template.NodeGroupMetadata, g.out.Status.Rollout.Revision, d.Now))
 	}
 	slices.SortFunc(batch, byName)
-	g.progress(ReasonRollingOut, "watching "+names(batch)+" with the new labels and taints")
+	g.setProgressing(ReasonRollingOut, "watching "+names(batch)+" with the new labels and taints")
 }

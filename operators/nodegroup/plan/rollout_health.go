@@ -46,7 +46,7 @@ func (d *decision) excludedPod(g *group, done []*corev1.Node) (*corev1.Pod, stri
 	if len(pending) == 0 || len(done) == 0 {
 		return nil, ""
 	}
-	after, before := d.simulate(d.Cluster.Nodes), d.simulate(d.nodesWith(done, g.stable))
+	after, before := d.simulate(d.Cluster.Nodes), d.simulate(d.nodesWith(done, g.withStableMetadata))
 	for _, pod := range pending {
 		for _, node := range done {
 			volumes := d.volumesOf(pod)
@@ -61,7 +61,7 @@ func (d *decision) excludedPod(g *group, done []*corev1.Node) (*corev1.Pod, stri
 // strandedPod finds a control-plane pod that no node's labels and taints would admit after the whole rollout. Canary
 // nodes cannot reveal that, because the pod keeps running until it is recreated.
 func (d *decision) strandedPod(g *group) *corev1.Pod {
-	after := d.nodesWith(g.nodes, g.updated)
+	after := d.nodesWith(g.nodes, g.withTemplateMetadata)
 	for _, node := range g.nodes {
 		for _, pod := range d.podsOn[node.Name] {
 			admits := func(node *corev1.Node) bool { return nodefit.Admits(pod, node) }

@@ -30,10 +30,10 @@ type consolidation struct {
 // findRemovable lists the nodes that can all be removed together. Groups in mode Auto choose before those in DryRun.
 func (d *decision) findRemovable(groups []*group) {
 	c := consolidation{d, d.simulate(d.Cluster.Nodes), map[string]bool{}}
-	reserve(c.cluster, groups)
+	reservePackingHeadroom(c.cluster, groups)
 	for _, mode := range []v1alpha1.ModeType{v1alpha1.ModeAuto, v1alpha1.ModeDryRun} {
 		for _, g := range groups {
-			if g.Spec.ScaleIn.Mode == mode && g.upcoming+g.granted+g.denied == 0 && g.replace == nil {
+			if g.Spec.ScaleIn.Mode == mode && g.upcoming+g.nodesToRequest+g.nodesDenied == 0 && g.replace == nil {
 				c.shrink(g)
 			}
 		}

@@ -25,18 +25,18 @@ func (d *decision) scaleOut(g *group) {
 		}
 	}
 	status.Demand = slices.Clone(causes[:min(len(causes), maxListedDemand)])
-	status.Needed = g.upcoming + g.granted + g.denied
+	status.Needed = g.upcoming + g.nodesToRequest + g.nodesDenied
 	if g.joinTimedOut && g.Deployment != nil { // The denied nodes replace the overdue ones, so count them once.
-		status.Needed = max(g.upcoming, g.denied)
+		status.Needed = max(g.upcoming, g.nodesDenied)
 	}
-	if g.upcoming+g.granted == 0 || !g.providerOK {
+	if g.upcoming+g.nodesToRequest == 0 || !g.providerOK {
 		status.WaitingSince, g.joinTimedOut = nil, false
 	} else if status.WaitingSince == nil {
 		status.WaitingSince = new(metav1.NewTime(d.Now.Truncate(time.Second)))
 	}
 	// A scale-in is cancelled or completed first, or both would change the replicas.
-	if g.granted > 0 && g.Deployment != nil && !g.shrinking() {
-		g.out.Replicas = new(g.Deployment.Replicas + g.granted)
+	if g.nodesToRequest > 0 && g.Deployment != nil && !g.shrinking() {
+		g.out.Replicas = new(g.Deployment.Replicas + g.nodesToRequest)
 	}
 	need := render.Count(status.Needed, "more node")
 	if len(causes) > 0 {
@@ -53,7 +53,7 @@ func (g *group) shrinking() bool {
 
 func (d *decision) reportCapacity(g *group, need string) {
 	setShortage := func(reason, message string, report func(reason, message string)) {
-		g.set(v1alpha1.CapacityAvailableCondition, false, reason, message)
+		g.setCondition(v1alpha1.CapacityAvailableCondition, false, reason, message)
 		report(reason, message)
 	}
 	note := func(_, message string) { g.note("%s", message) }
@@ -62,17 +62,17 @@ func (d *decision) reportCapacity(g *group, need string) {
 		setShortage(ReasonProviderNoCapacity, fmt.Sprintf(
 			"the group needs %s, but none has become Ready within %s, so no node is drained: %s",
 			need, g.Spec.ScaleOut.Timeout.Duration, g.providerHint()), g.stall)
-	case g.denied > 0 && g.providerOK && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto:
+	case g.nodesDenied > 0 && g.providerOK && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto:
 		setShortage(ReasonMaxNodesReached,
 			fmt.Sprintf("the group needs %s; raise spec.maxNodes from %d", need, g.Spec.MaxNodes), g.stall)
-	case g.denied > 0:
+	case g.nodesDenied > 0:
 		setShortage(ReasonNodesNeeded, "dry run: would request "+need, note)
-	case g.upcoming+g.granted > 0:
-		setShortage(ReasonScalingOut, "waiting for "+need, g.progress)
+	case g.upcoming+g.nodesToRequest > 0:
+		setShortage(ReasonScalingOut, "waiting for "+need, g.setProgressing)
 	case len(d.unplaceable) > 0:
 		setShortage(ReasonNoTemplateFits, "no node and no group's template fits "+units.Abridge(d.unplaceable, 3, ", ")+
 			"; compare its requests, node selector, tolerations and volumes with spec.template", note)
 	default:
-		g.set(v1alpha1.CapacityAvailableCondition, true, ReasonEnoughNodes, "the group needs no further node")
+		g.setCondition(v1alpha1.CapacityAvailableCondition, true, ReasonEnoughNodes, "the group needs no further node")
 	}
 }

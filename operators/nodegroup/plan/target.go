@@ -103,7 +103,7 @@ func (t *target) blocked() bool {
 }
 
 // scaledUpPod returns the pod with the requests that the scaler wants, or nil if they are no larger.
-func (t *target) grown(pod *corev1.Pod, node *corev1.Node) *corev1.Pod {
+func (t *target) scaledUpPod(pod *corev1.Pod, node *corev1.Node) *corev1.Pod {
 	desired := t.component.Held.Wants // The size that the blocked scale-up would set.
 	current, wanted := amountsOf(t.component.Size.Requests), amountsOf(desired.Requests)
 	if limit := amountsOf(desired.Limits).Memory; limit > node.Status.Allocatable.Memory().Value() {

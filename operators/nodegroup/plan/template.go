@@ -57,9 +57,9 @@ func (g *group) futureNode(name string) *corev1.Node {
 		}
 	}
 	if g.out.Status.Rollout.Failure != "" {
-		return g.stable(node) // The rollout was reverted: use the labels and taints of the last completed one.
+		return g.withStableMetadata(node) // The rollout was reverted: use the labels and taints of the last completed one.
 	}
-	return g.updated(node)
+	return g.withTemplateMetadata(node)
 }
 
 // joinLabels predicts the labels that a new node registers with: those common to the group's nodes, such as the

@@ -63,7 +63,7 @@ func (r *run) whyEtcdIsBusy(m nodeplan.Move) string {
 	if m.Strategy == v1alpha1.GrowAndMoveStrategy {
 		op = disruption.DrainSingle
 	}
-	switch wait := disruption.Of(r.planner.Tenant(m.Tenant), m.Etcd).Wait(op); {
+	switch wait := disruption.Of(r.planner.Tenant(m.Tenant), m.Etcd).WaitMessage(op); {
 	case r.usage.etcds[name]:
 		return "waiting for another member of EtcdCluster " + name + " to move"
 	case wait != "":

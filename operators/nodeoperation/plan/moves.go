@@ -14,7 +14,7 @@ import (
 )
 
 // originalPod returns the pod that is being moved, not its replacement. It returns nil once that pod is gone.
-func (r *run) original(m v1alpha1.ActiveMove) *corev1.Pod {
+func (r *run) originalPod(m v1alpha1.ActiveMove) *corev1.Pod {
 	if pod := r.planner.Pod(m.Namespace, m.Name); pod != nil && pod.UID == m.UID && !r.planner.IsGone(pod) {
 		return pod
 	}
@@ -35,23 +35,23 @@ func countReady(pods []*corev1.Pod) (ready int32) {
 func (r *run) dropFinishedMoves() {
 	var remaining []v1alpha1.ActiveMove
 	for _, m := range r.Status.Moves {
-		if finished := r.hasFinished(&m); !finished {
+		if finished := r.updateMove(&m); !finished {
 			remaining = append(remaining, m)
 		}
 	}
 	r.Status.Moves = remaining
 }
 
-func (r *run) hasFinished(m *v1alpha1.ActiveMove) (finished bool) {
+func (r *run) updateMove(m *v1alpha1.ActiveMove) (finished bool) {
 	if m.EtcdCluster != "" {
-		return r.memberHasMoved(m)
+		return r.updateMemberMove(m)
 	}
 	pods := r.planner.ComponentPods(m.Namespace, m.Component)
-	return r.original(*m) == nil && countReady(pods) >= min(m.ReadyPods, int32(len(pods)))
+	return r.originalPod(*m) == nil && countReady(pods) >= min(m.ReadyPods, int32(len(pods)))
 }
 
 // updateMemberMove sets m.Shrinking once a temporary scale-up of etcd can be undone, and reports whether m is over.
-func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
+func (r *run) updateMemberMove(m *v1alpha1.ActiveMove) bool {
 	ec := r.planner.EtcdCluster(m.EtcdCluster)
 	if ec == nil || r.shouldAbandon(*m, ec) {
 		return true
@@ -73,7 +73,7 @@ func (r *run) shouldAbandon(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) boo
 	if ec.Status.Hibernated || ec.Status.Lock != nil {
 		return true
 	}
-	pod := r.original(m)
+	pod := r.originalPod(m)
 	return m.Strategy != v1alpha1.GrowAndMoveStrategy && pod != nil && nodeplan.IsReady(pod) && !disruption.OthersHealthy(ec, m.Name)
 }
 
@@ -126,7 +126,7 @@ func (r *run) advanceMember(m v1alpha1.ActiveMove) string {
 }
 
 func (r *run) advancePod(m v1alpha1.ActiveMove) string {
-	pod := r.original(m)
+	pod := r.originalPod(m)
 	switch {
 	case pod == nil:
 		return "waiting for its replacement to be ready"

@@ -21,7 +21,7 @@ import (
 const budgetTimeout = 2 * time.Minute
 
 // isFollowMode reports whether another tool cordons and drains the nodes, and this operation only assists it.
-func (r *run) follows() bool { return r.spec.Mode == v1alpha1.NodeOperationFollow }
+func (r *run) isFollowMode() bool { return r.spec.Mode == v1alpha1.NodeOperationFollow }
 
 func (r *run) paused() phase.Outcome {
 	return phase.Wait(PausedReason, fmt.Sprintf("spec.paused is set; %d moves are still in progress", len(r.Status.Moves)))
@@ -44,7 +44,7 @@ func (r *run) plan() phase.Outcome {
 	switch problem := result.Problem; {
 	case problem.Reason == v1alpha1.NodeInUseReason:
 		return phase.Wait(problem.Reason, problem.Message)
-	case problem.Reason != "" && (!r.follows() || len(result.Nodes) == 0):
+	case problem.Reason != "" && (!r.isFollowMode() || len(result.Nodes) == 0):
 		return phase.Stall(problem.Reason, problem.Message+"; nothing was cordoned or evicted")
 	case r.spec.DryRun:
 		return phase.Succeed(DryRunReason, fmt.Sprintf("draining %d nodes would move %d pods; see status.plan, and unset "+
@@ -102,12 +102,12 @@ func (r *run) bypassedCordon(m nodeplan.Move) bool {
 func (r *run) prepare() phase.Outcome {
 	result := r.revalidate()
 	r.record(result)
-	if problem := result.Problem; problem.Reason != "" && !r.follows() {
+	if problem := result.Problem; problem.Reason != "" && !r.isFollowMode() {
 		return phase.Stall(problem.Reason, problem.Message+"; nothing was cordoned or evicted")
 	}
 	i := slices.IndexFunc(result.Moves, func(m nodeplan.Move) bool { return m.BudgetRepair != "" })
 	switch {
-	case i >= 0 && !r.follows(): // In mode Follow, the other tool evicts without waiting for the budget.
+	case i >= 0 && !r.isFollowMode(): // In mode Follow, the other tool evicts without waiting for the budget.
 		return r.awaitBudget(result.Moves[i])
 	case r.spec.Paused:
 		return r.paused()
@@ -158,7 +158,7 @@ func (r *run) withError(message string, o metav1.Object) string {
 // cordon requests the nodes' cordons, and returns a node that is still schedulable, or nil. A drain is complete only
 // once all nodes are cordoned, because a pod may have arrived since the plan was made.
 func (r *run) cordon(done bool) (schedulable *corev1.Node) {
-	if r.follows() || (done && len(r.spec.Pods) > 0) {
+	if r.isFollowMode() || (done && len(r.spec.Pods) > 0) {
 		return nil
 	}
 	for _, node := range r.nodes {
@@ -181,7 +181,7 @@ func (r *run) finish() phase.Outcome {
 		return phase.Wait(v1alpha1.NodeOperationDraining, r.withError("all pods have moved; cleaning up", left))
 	}
 	switch {
-	case r.follows():
+	case r.isFollowMode():
 		return phase.Succeed(DrainedReason, "no pod of a tenant or an EtcdCluster is left on the nodes")
 	case len(r.spec.Pods) > 0:
 		return phase.Succeed(DrainedReason, "none of the pods is left on the nodes")

@@ -33,7 +33,7 @@ import (
 // DecideTenant returns what to do for a tenant that Locate has placed in its namespace.
 func DecideTenant(o Observed, c Config) Plan {
 	o.source = etcdset.SourceDigest(o.Tenant)
-	o = effective(o, c)
+	o = withEffectiveSpec(o, c)
 	o.Credentials = credential.WithoutChanged(credentialsOf(o))
 	t, in, health := o.Tenant, rolloutOf(o, c), healthOf(o)
 	keys, extras := in.Keys, extra.Input{Input: in.Input, Seen: o.Extra}
@@ -45,7 +45,7 @@ func DecideTenant(o Observed, c Config) Plan {
 		return p
 	}
 	if !rotation.HasUnmergedKeys(keys, o.Rotation.Copies) { // Otherwise a bundle may have the only copy of a key.
-		p.WriteBundle, p.DiscardRestored = keys.Initialized && credential.Complete(keys), credential.RestoredIsSpent(keys)
+		p.WriteBundle, p.DiscardRestored = keys.Initialized && credential.Complete(keys), credential.CanDiscardRestored(keys)
 	}
 	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, health.RestartForRoles()
 	invalidSpec := planWorkloads(o, in, &p)
@@ -72,7 +72,7 @@ func DecideTenant(o Observed, c Config) Plan {
 func Unplaced(o Observed, l Location) Plan {
 	p := Plan{Recheck: tenant.DiagnosePeriod}
 	if o.EtcdCluster == nil {
-		p.EtcdCluster = mainEtcd(o).Request("")
+		p.EtcdCluster = mainEtcd(o).ClusterToWrite("")
 	}
 	p.Status = status(o, p, cmp.Or(finalbackup.Fault(o.Tenant, o.Backups, o.Now), locate.StallOf(l)))
 	p.Status.Namespace, p.Status.Identity = l.Namespace, o.Tenant.Status.Identity
@@ -84,7 +84,7 @@ func UpgradeNeeds(o Observed, c Config) (needs UpgradeRequirements) {
 	if u := o.Tenant.Status.Upgrade; !upgrade.MayCheck(o.Tenant, o.Upgrade) {
 		return UpgradeRequirements{Backups: u.Pending() && u.Phase == v1alpha1.UpgradeBackup}
 	}
-	return upgradeOf(effective(o, c), c).CheckNeeds()
+	return upgradeOf(withEffectiveSpec(o, c), c).CheckNeeds()
 }
 
 // SurgePodFinding describes why admission rejects the surge pod.
@@ -96,7 +96,7 @@ func SurgePodFinding(refusal string) v1alpha1.UpgradeBlocker {
 }
 
 // withEffectiveSpec returns o with a copy of the tenant, adjusted for hibernation, splits and the upgrade phase.
-func effective(o Observed, c Config) Observed {
+func withEffectiveSpec(o Observed, c Config) Observed {
 	o.Tenant, o.schedule = hibernation.ApplySchedule(*o.Tenant, o.Now)
 	o = WithDedicatedEtcds(withEtcdVersion(o, c))
 	t := o.Tenant
@@ -106,7 +106,7 @@ func effective(o Observed, c Config) Observed {
 	if t.Status.Hibernation != nil {
 		t.Spec.Hibernate = t.Spec.Hibernate || o.StartQueue.Position > 0
 	} else if t.Spec.Hibernate {
-		o.hibernationWait = running(o).Wait(disruption.Hibernation)
+		o.hibernationWait = runningOperations(o).WaitMessage(disruption.Hibernation)
 		t.Spec.Hibernate = o.hibernationWait == ""
 	}
 	// Versions are held back last, so that o.requested and o.Tenant differ only in what depends on the versions.
@@ -165,7 +165,7 @@ func supportingObjects(o Observed, in render.Input) (wanted, unwanted []metav1.O
 // starts now counts as running, so one change of the spec never starts two operations that exclude each other.
 func planOperations(o Observed, c Config, p *Plan) (upgradeBlocked, failedSplit tenant.Fault) {
 	p.Rotation = rotation.Advance(rotationsOf(o))
-	operations := withRotations(running(o), p.Rotation.Keyring)
+	operations := withRotations(runningOperations(o), p.Rotation.Keyring)
 	u := upgradeOf(o, c).Decide(operations, p.pending)
 	p.Upgrade = UpgradeSteps{CheckPods: u.CheckPods, RequestSnapshot: u.Backups, SnapshotRequest: u.Request, decided: &u}
 	p.Unwanted = append(p.Unwanted, u.Unwanted...)
@@ -189,7 +189,7 @@ func planRemoval(o Observed, record v1alpha1.DedicatedEtcdStatus, p *Plan) {
 		return
 	}
 	p.Split.records = append(p.Split.records, record)
-	if hasObjects && e.Workload().Reason != etcdset.DeletedReason {
+	if hasObjects && e.WorkloadCondition().Reason != etcdset.DeletedReason {
 		s := e.Spec()
 		s.Delete = true
 		p.addEtcdSpec(o, e, s)
@@ -236,7 +236,7 @@ func recheck(o Observed, p Plan, renewal time.Duration) time.Duration {
 		upgrade.Recheck(o.Tenant, p.Status.Upgrade), health.Recheck(p.Status.Conditions),
 	}
 	next := nextProbe(p.Status)
-	if (health.Probed || health.ReadyPods(Etcd) > 0) && (next < tenant.ProbePeriod || !atRest(o, p)) {
+	if (health.Probed || health.ReadyPods(Etcd) > 0) && (next < tenant.ProbePeriod || !inSteadyState(o, p)) {
 		waits = append(waits, next)
 	}
 	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {
@@ -261,7 +261,7 @@ func nextProbe(s v1alpha1.TenantClusterStatus) time.Duration {
 
 // inSteadyState reports whether a serving tenant needs no reconcile until an input changes, a certificate is due, or its
 // hibernation schedule changes state. No other timeout or grace period can be running in that state.
-func atRest(o Observed, p Plan) bool {
+func inSteadyState(o Observed, p Plan) bool {
 	isTrue := func(condition string) bool { return tenant.IsTrue(p.Status.Conditions, condition) }
 	healthy := isTrue(v1alpha1.ReadyCondition) && isTrue(v1alpha1.SizeAppliedCondition) &&
 		!slices.ContainsFunc([]string{v1alpha1.ReconcilingCondition, v1alpha1.StalledCondition, v1alpha1.RollingOutCondition}, isTrue)

@@ -46,7 +46,7 @@ func TestAPIServersSwitchToAndFromTheEtcdGateway(t *testing.T) {
 		w.o.Tenant.Spec.Etcd.Members = 3
 		w.run()
 		w.o.EtcdCluster, w.o.EtcdGateway.Gateways = c.cluster, map[string]ObservedEtcdGateway{Etcd: c.seen}
-		servers := apiServerFlags(effective(w.o, w.c))["etcd-servers"]
+		servers := apiServerFlags(withEffectiveSpec(w.o, w.c))["etcd-servers"]
 		if c.uses != (servers == EtcdGatewayURL(EtcdNames(w.o))) || !c.uses && strings.Count(servers, ",") != 2 {
 			t.Errorf("%s: --etcd-servers=%s", name, servers)
 		}

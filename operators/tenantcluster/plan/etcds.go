@@ -176,7 +176,7 @@ func (p *Plan) addEtcdSpec(o Observed, e datastore.Etcd, s etcdset.Spec) {
 	}
 	stored, digest := s.ConfigMap()
 	p.etcds[e.Resource], p.Objects = s, append(p.Objects, stored)
-	if c := e.Request(digest); c != nil {
+	if c := e.ClusterToWrite(digest); c != nil {
 		p.EtcdClusters = append(p.EtcdClusters, c)
 	}
 }
@@ -187,7 +187,7 @@ func etcdFaults(o Observed, p Plan) (lost, refused, other tenant.Fault) {
 		named := func(f tenant.Fault) tenant.Fault { return tenant.Stall(f.Reason, e.Named(f.Message)) }
 		lost, other = cmp.Or(lost, named(e.DataLoss())), cmp.Or(other, named(e.ClusterFault()))
 		refused = cmp.Or(refused, e.WorkloadFault(p.etcds[e.Resource], o.Preflights, o.Now))
-		if e.Resource != "" && e.Serving().Lock == nil {
+		if e.Resource != "" && e.ServingStatus().Lock == nil {
 			other = cmp.Or(other, named(controlPlaneOf(o).StartFault(e.Name())))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func newEtcdCluster(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdCluster {
-	return datastore.Etcd{Tenant: t, Resource: resource}.Request("")
+	return datastore.Etcd{Tenant: t, Resource: resource}.ClusterToWrite("")
 }
 
 func worldWithEtcdCluster() *world {
@@ -63,7 +63,7 @@ func TestRotationFollowsTheGate(t *testing.T) {
 		w := worldWithEtcdCluster()
 		w.o.Rotation.Keyring = keyring.New("id")
 		begin(w.o.Tenant, w.o.EtcdCluster)
-		return rotationsOf(effective(w.o, w.c)).Wait == ""
+		return rotationsOf(withEffectiveSpec(w.o, w.c)).Wait == ""
 	})
 }
 

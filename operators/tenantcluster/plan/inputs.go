@@ -141,7 +141,7 @@ func rotationsOf(o Observed) rotation.Input {
 	if o.Rotation.Keyring == nil {
 		return in
 	}
-	in.Wait = running(o).Wait(disruption.Rotation)
+	in.Wait = runningOperations(o).WaitMessage(disruption.Rotation)
 	for _, c := range []metav1.Condition{healthOf(o).Available(main), state.EtcdHealthy(main)} {
 		if c.Status != metav1.ConditionTrue {
 			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))
@@ -175,7 +175,7 @@ func addEtcdHistory(o Observed, in *rotation.Input) {
 }
 
 // runningOperations returns the operations that are under way on a tenant and on any of its etcds.
-func running(o Observed) disruption.Running {
+func runningOperations(o Observed) disruption.Running {
 	clusters := slices.Collect(maps.Values(o.Split.Targets))
 	for _, e := range allEtcds(o) {
 		clusters = append(clusters, e.Own())

@@ -42,7 +42,7 @@ func (p *Plan) addEtcdSteps(o Observed, e datastore.Etcd) {
 	decided := etcdset.Decide(w)
 	steps := EtcdSteps{Resource: e.Resource, EndBootstrap: w.Bootstrapping && decided.Bootstrapped}
 	if observedEtcd(o, e.Resource).Cluster == nil {
-		steps.EtcdCluster = etcdOf(o, e.Resource).Request("")
+		steps.EtcdCluster = etcdOf(o, e.Resource).ClusterToWrite("")
 	}
 	objects := slices.DeleteFunc(decided.Apply, func(object metav1.Object) bool {
 		bootstrap, isBootstrap := object.(*corev1.ConfigMap)
@@ -134,7 +134,7 @@ func withSimulatedClusters(o Observed, p Plan) Observed {
 // simulateCluster returns an etcd's EtcdCluster as it would be once its controller has reconciled the Spec s.
 func simulateCluster(o Observed, e datastore.Etcd, s etcdset.Spec) *v1alpha1.EtcdCluster {
 	_, digest := s.ConfigMap()
-	c, seen, w := cmp.Or(e.Request(digest), e.Cluster.DeepCopy()), observedEtcd(o, e.Resource), workloadOf(o, e, s)
+	c, seen, w := cmp.Or(e.ClusterToWrite(digest), e.Cluster.DeepCopy()), observedEtcd(o, e.Resource), workloadOf(o, e, s)
 	problem := etcdset.Decide(w).Problem
 	if replaced := replacedData(e.KnownIdentity(), seen.Members); replaced != "" {
 		problem = etcdset.Problem{Reason: v1alpha1.DataLostReason, Message: replaced + "; create an EtcdRestore"}

@@ -162,7 +162,7 @@ func TestUpgradeAndSplitNeverStartTogether(t *testing.T) {
 		t.Fatalf("one change of the spec gives the upgrade %+v and the split %+v", p.Status.Upgrade, p.Split)
 	}
 	w.o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"pods": p.Split.Create}
-	if failed := upgrade.CheckOperations(running(w.o)); len(failed) != 1 || failed[0].Name != v1alpha1.CheckMigration {
+	if failed := upgrade.CheckOperations(runningOperations(w.o)); len(failed) != 1 || failed[0].Name != v1alpha1.CheckMigration {
 		t.Errorf("during the split, the upgrade's checks find %+v", failed)
 	}
 	w.o.Split.Migrations, w.o.Tenant.Status.Upgrade = nil, p.Status.Upgrade

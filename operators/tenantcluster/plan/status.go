@@ -74,7 +74,7 @@ func withOptionalParts(
 	desired = append(expose.WithExposed(in.Exposure, desired), datastore.GatewayConditions(in.Etcds)...)
 	// Each of the following replaces the message of Reconciling, so the last one that applies is reported.
 	for _, e := range in.Etcds {
-		if c := e.Workload(); c.Reason == etcdset.ActFailedReason && !tenant.IsTrue(desired, v1alpha1.StalledCondition) {
+		if c := e.WorkloadCondition(); c.Reason == etcdset.ActFailedReason && !tenant.IsTrue(desired, v1alpha1.StalledCondition) {
 			desired = tenant.WithReconciling(desired, c.Reason, e.Name()+": "+c.Message)
 		}
 	}

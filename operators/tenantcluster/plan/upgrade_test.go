@@ -150,7 +150,7 @@ func TestUpgradeWaitsForOtherOperations(t *testing.T) {
 	o.Tenant.Status.Rotations = []v1alpha1.RotationStatus{
 		{Name: "ca", Phase: v1alpha1.RotationSwitching}, {Name: "encryption-key", Phase: v1alpha1.RotationCompleted},
 	}
-	got := upgrade.BlockersOf(upgrade.CheckOperations(running(o)))
+	got := upgrade.BlockersOf(upgrade.CheckOperations(runningOperations(o)))
 	if len(got) != 3 || got[2].Message != "the rotation of ca must end first" {
 		t.Errorf("blockers = %v", got)
 	}

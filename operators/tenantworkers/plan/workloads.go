@@ -58,7 +58,7 @@ var appLabels = map[string]string{CoreDNS: "kube-dns", Konnectivity: "konnectivi
 func renderReplicated(o Observed, name string, override v1alpha1.ImageReference, v values) Addon {
 	u, next := o.Tenant.Status.Upgrade, ""
 	upgrading := u.InProgress() && u.Phase == v1alpha1.UpgradeAddons
-	if previous := previousImage(o.Tenant, name); override == "" && !upgrading && podspec.OtherVersion(previous, v.Image) {
+	if previous := previousImage(o.Tenant, name); override == "" && !upgrading && podspec.DifferOnlyInVersion(previous, v.Image) {
 		v.Image, next = previous, v.Image
 	}
 	v.App, v.Budget = appLabels[name], o.Nodes.Total > 1 // A budget would block the drain of an only node for good.

@@ -31,7 +31,7 @@ const (
 const namesInMessage = 3
 
 func (b *budget) conditions() []metav1.Condition {
-	state := cmp.Or(b.halt(), b.refusal)
+	state := cmp.Or(b.policyObstacle(), b.firstObstacle)
 	if state.needsUser {
 		return notReady(v1alpha1.StalledCondition, state.reason, state.message)
 	}

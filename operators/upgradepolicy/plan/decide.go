@@ -41,7 +41,7 @@ type budget struct {
 	canaryFailed bool
 	gate         canaryGate
 	// firstObstacle is why the first queued tenant was not admitted.
-	refusal obstacle
+	firstObstacle obstacle
 }
 
 // obstacle keeps a tenant from being admitted. The zero value is none.
@@ -62,7 +62,7 @@ func Decide(o Observed) Plan {
 	})
 	var queue []candidate
 	for _, t := range tenants {
-		if c := newCandidate(t, budgets); c.count(o.Now) {
+		if c := newCandidate(t, budgets); c.addToCounters(o.Now) {
 			queue = append(queue, c)
 		}
 	}
@@ -102,7 +102,7 @@ func newCandidate(t *v1alpha1.TenantCluster, all []*budget) candidate {
 
 // addToCounters counts the tenant in its policies, and reports whether it waits for admission. An upgrade that began
 // before a policy existed counts too. A tenant that only some of its policies have admitted counts as waiting.
-func (c candidate) count(now time.Time) (queued bool) {
+func (c candidate) addToCounters(now time.Time) (queued bool) {
 	t, u := c.tenant, c.tenant.Status.Upgrade
 	admitted := u.InProgress() || !slices.ContainsFunc(c.budgets, func(b *budget) bool { return !admits(b.policy, t) })
 	for _, b := range c.budgets {
@@ -129,8 +129,8 @@ func (c candidate) admitIfPossible(now time.Time) {
 	for _, b := range c.budgets {
 		if found := b.obstacleFor(c.tenant, now); found.reason != "" {
 			blockingPolicy = b.policy.Name
-			if b.refusal.reason == "" || b.refusal.reason == reasonOtherPolicy {
-				b.refusal = found
+			if b.firstObstacle.reason == "" || b.firstObstacle.reason == reasonOtherPolicy {
+				b.firstObstacle = found
 			}
 		}
 	}
@@ -138,8 +138,8 @@ func (c candidate) admitIfPossible(now time.Time) {
 		if blockingPolicy == "" {
 			b.status.Waiting--
 			b.takeSlot(c.tenant)
-		} else if b.refusal.reason == "" {
-			b.refusal = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + blockingPolicy}
+		} else if b.firstObstacle.reason == "" {
+			b.firstObstacle = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + blockingPolicy}
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (b *budget) observe(t *v1alpha1.TenantCluster, now time.Time) {
 }
 
 // policyObstacle returns the obstacle that keeps the policy from admitting any tenant, or the zero value.
-func (b *budget) halt() obstacle {
+func (b *budget) policyObstacle() obstacle {
 	switch {
 	case b.err != nil:
 		return obstacle{reasonInvalidSelector, "no upgrade starts, because " + b.err.Error(), true}
@@ -180,7 +180,7 @@ func (b *budget) halt() obstacle {
 }
 
 func (b *budget) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obstacle {
-	if halt := b.halt(); halt.reason != "" {
+	if halt := b.policyObstacle(); halt.reason != "" {
 		return halt
 	}
 	if b.policy.Spec.Canaries != nil && !b.isCanary(t) {

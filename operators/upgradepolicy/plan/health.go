@@ -60,7 +60,7 @@ func failure(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy, now time.Time
 type canaryGate struct {
 	count    int
 	newest   v1alpha1.UpgradeVersions
-	busy     obstacle
+	blocker  obstacle
 	soakedAt time.Time
 }
 
@@ -68,8 +68,8 @@ func (g *canaryGate) add(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) {
 	g.count++
 	g.newest.Kubernetes = newer(g.newest.Kubernetes, t.Status.Version)
 	g.newest.Etcd = newer(g.newest.Etcd, t.Status.Etcd.Version)
-	if found := canaryObstacle(t, p); g.busy.reason == "" || found.needsUser && !g.busy.needsUser {
-		g.busy = found
+	if found := canaryObstacle(t, p); g.blocker.reason == "" || found.needsUser && !g.blocker.needsUser {
+		g.blocker = found
 	}
 	since := readyCondition(t).LastTransitionTime.Time
 	if u := t.Status.Upgrade; u != nil && u.Phase == v1alpha1.UpgradeCompleted && u.PhaseStartedAt.After(since) {
@@ -103,8 +103,8 @@ func (g *canaryGate) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obsta
 	switch untestedVersion := g.untestedVersion(t.Status.Upgrade); {
 	case g.count == 0:
 		return obstacle{reasonNoCanary, "spec.canaries.selector matches no tenant that is awake; label one", true}
-	case g.busy.reason != "":
-		return g.busy
+	case g.blocker.reason != "":
+		return g.blocker
 	case untestedVersion != "":
 		return obstacle{reason: reasonWaitingForCanaries, message: fmt.Sprintf(
 			"no canary runs %s or newer, which %s wants; raise the version of a canary", untestedVersion, t.Name)}

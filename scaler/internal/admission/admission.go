@@ -39,7 +39,7 @@ func (n *Namespace) For(components []Component, i int) model.Admission {
 	a.Constraints = append(podLevel(c, spec), n.limitRanges(c, spec)...)
 	for q := range n.Quotas {
 		if quota := &n.Quotas[q]; inScope(quota, spec) {
-			a.Constraints = append(a.Constraints, n.quota(quota, components, i)...)
+			a.Constraints = append(a.Constraints, n.quotaConstraints(quota, components, i)...)
 		}
 	}
 	slices.SortStableFunc(a.Constraints, func(a, b model.Constraint) int { return cmp.Compare(a.Source, b.Source) })

@@ -35,7 +35,7 @@ var dimensions = [...]dimension{
 
 // quotaConstraints returns one quota's constraints on components[i]. Usage is summed from the pods and not taken from
 // status.used, because the two arrive through different watches and would disagree after every pod change.
-func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i int) (all []model.Constraint) {
+func (n *Namespace) quotaConstraints(quota *corev1.ResourceQuota, components []Component, i int) (all []model.Constraint) {
 	c := &components[i]
 	spec := c.spec()
 	for _, d := range dimensions {
@@ -57,7 +57,7 @@ func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i
 			case other.Workload != "" && counted[other.Workload]:
 				rule.Used += d.growth(other)
 			default:
-				n.reserve(&rule, d, other)
+				n.addPendingUsage(&rule, d, other)
 				counted[other.Workload] = true
 			}
 		}
@@ -121,7 +121,7 @@ func (d dimension) growth(c *Component) int64 {
 
 // addPendingUsage adds to rule the quota that another component will need beyond its current pods: its decided size in
 // all replicas and, for a tenant's component, its surge pod.
-func (n *Namespace) reserve(rule *model.Constraint, d dimension, other *Component) {
+func (n *Namespace) addPendingUsage(rule *model.Constraint, d dimension, other *Component) {
 	others, _ := otherContainers(other.spec(), other.Container)
 	perPod, defaults := int64(1), n.defaults()
 	if r := d.resource; d.kind == model.MaxLimit {

@@ -115,7 +115,7 @@ func queueOfTwo() *Tracker {
 func admittedAt(t *Tracker, now time.Time) (names string) {
 	t.reschedule(now)
 	for _, name := range []string{"a", "b"} {
-		if t.turns[key(name)].Open {
+		if t.queueStates[key(name)].Open {
 			names += name
 		}
 	}

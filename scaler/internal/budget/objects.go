@@ -143,7 +143,7 @@ func (t *Tracker) selectPolicy() {
 // setRecord counts a record against the budgets, in place of the reservation that it confirms.
 func (t *Tracker) setRecord(r *v1alpha1.ScalingRecord, now time.Time) {
 	e := entryOf(r)
-	if !e.counts() || e.expired(now) {
+	if !e.usesBudget() || e.expired(now) {
 		return
 	}
 	t.mu.Lock()

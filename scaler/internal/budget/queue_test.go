@@ -175,7 +175,7 @@ func TestRepeatedDryRunTakesOnePlace(t *testing.T) {
 		repeated := first.record(v1alpha1.PhaseDryRun)
 		repeated.Name, repeated.Spec.DecidedAt = at.String(), metav1.NewMicroTime(at)
 		tracker.setRecord(repeated, at)
-		if got, want := tracker.turns[key("b")].Open, at.Sub(noon) >= time.Hour; got != want {
+		if got, want := tracker.queueStates[key("b")].Open, at.Sub(noon) >= time.Hour; got != want {
 			t.Errorf("at %s b is admitted: %t", at, got)
 		}
 	}
@@ -184,7 +184,7 @@ func TestRepeatedDryRunTakesOnePlace(t *testing.T) {
 // rolledBack returns the record of a scale-down that was rolled back an hour after it was decided.
 func rolledBack(decidedAt time.Time) *v1alpha1.ScalingRecord {
 	c := oversized("a", decidedAt)
-	c.decideWith(State{turn: model.QueueState{Open: true}, fleetBudget: perHour(5)})
+	c.decideWith(State{queueState: model.QueueState{Open: true}, fleetBudget: perHour(5)})
 	r := c.record(v1alpha1.PhaseRegretted)
 	r.Status.Outcomes = []v1alpha1.Outcome{{Check: "watch", At: metav1.NewTime(decidedAt.Add(time.Hour))}}
 	return r

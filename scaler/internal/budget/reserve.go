@@ -34,7 +34,7 @@ func UsageOf(o *model.Observed, p *model.Plan) Usage {
 }
 
 // NeedsReservation reports whether the plan counts against any budget.
-func (u Usage) NeedsReservation() bool { return u.recorded && u.entry.counts() }
+func (u Usage) NeedsReservation() bool { return u.recorded && u.entry.usesBudget() }
 
 // isVoluntary reports whether a change counts as a disruption. An emergency scale-up never waits for the budget, so it
 // does not use it either: OOM kills in one group would otherwise block all others.
@@ -61,7 +61,7 @@ func (t *Tracker) Reserve(r Request, decide func(State) Usage) {
 	t.dirty = true
 	delete(t.admittedAt, e.key)
 	if !e.dryRun { // a dry run stays admitted, so that it keeps being reported
-		delete(t.turns, e.key)
+		delete(t.queueStates, e.key)
 	}
 }
 

@@ -32,13 +32,13 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 		t.mu.Unlock()
 		return nil, nil
 	}
-	history, reserved, candidateCount := t.past(now), slices.Clone(t.reserved), len(t.candidates)
+	history, reserved, candidateCount := t.scaleDownHistory(now), slices.Clone(t.reserved), len(t.candidates)
 	policy, reservations := t.policy, t.reservationCount
 	t.dirty = false
 	t.mu.Unlock()
 
 	schedule := fleet.Plan(now, &policy, &history, t.copyCandidates(now, reserved, candidateCount))
-	states, open := turnsOf(&schedule)
+	states, open := queueStatesOf(&schedule)
 
 	t.mu.Lock()
 	if t.reservationCount != reservations || t.policy.GroupBy != policy.GroupBy {
@@ -47,7 +47,7 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 		return nil, nil
 	}
 	admitted, suspensions = t.admit(now, open), t.newSuspensions(schedule.Stops, now)
-	t.schedule, t.turns, t.scheduled = schedule, states, true
+	t.schedule, t.queueStates, t.scheduled = schedule, states, true
 	t.mu.Unlock()
 
 	if t.silent {
@@ -78,7 +78,7 @@ func (t *Tracker) expire(now time.Time) {
 	}
 	for key, at := range t.admittedAt {
 		switch c, queued := t.candidates[key]; {
-		case !queued || c.DryRun != t.turns[key].DryRun: // The component can no longer use this admission.
+		case !queued || c.DryRun != t.queueStates[key].DryRun: // The component can no longer use this admission.
 			delete(t.admittedAt, key)
 		case now.Sub(at) > admissionTimeout:
 			t.missedAt[key], t.dirty = now, true
@@ -88,7 +88,7 @@ func (t *Tracker) expire(now time.Time) {
 }
 
 // scaleDownHistory returns recent scale-downs (Downs), rollbacks (Regrets) and dry runs. The caller holds the lock.
-func (t *Tracker) past(now time.Time) (history fleet.History) {
+func (t *Tracker) scaleDownHistory(now time.Time) (history fleet.History) {
 	eventAt := func(at time.Time, key fleet.Key) fleet.Event { return fleet.Event{At: at, Group: t.groupOf(key)} }
 	for _, e := range t.scaleDowns {
 		history.Downs = append(history.Downs, eventAt(e.at, e.key))
@@ -141,7 +141,7 @@ func (t *Tracker) copyCandidates(now time.Time, reservations []entry, sizeHint i
 }
 
 // queueStatesOf returns every candidate's queue state, and the queue positions that may scale down now.
-func turnsOf(s *fleet.Schedule) (states map[fleet.Key]model.QueueState, open []*fleet.QueuePosition) {
+func queueStatesOf(s *fleet.Schedule) (states map[fleet.Key]model.QueueState, open []*fleet.QueuePosition) {
 	states = make(map[fleet.Key]model.QueueState, len(s.Places))
 	for i := range s.Places {
 		position := &s.Places[i]
@@ -161,7 +161,7 @@ func (t *Tracker) admit(now time.Time, open []*fleet.QueuePosition) (admitted []
 		if !position.Told { // Told marks a dry run that has already been recorded.
 			admittedAt[position.Key] = cmp.Or(t.admittedAt[position.Key], now)
 		}
-		if old := t.turns[position.Key]; !old.Open || old.DryRun != position.DryRun {
+		if old := t.queueStates[position.Key]; !old.Open || old.DryRun != position.DryRun {
 			admitted = append(admitted, position.Key)
 		}
 	}

@@ -100,7 +100,7 @@ func (s *Scheduler) Start(ctx context.Context) error {
 		if !slices.ContainsFunc(s.synced, func(synced toolscache.InformerSynced) bool { return !synced() }) {
 			start := time.Now()
 			admitted, suspensions := s.tracker.reschedule(s.clock.Now())
-			s.tracker.dropPlaces()
+			s.tracker.freeQueuePositions()
 			ticker.Reset(max(schedulePeriod, idleFactor*time.Since(start)))
 			s.publish(ctx, admitted, suspensions)
 		}
@@ -129,7 +129,7 @@ func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensio
 }
 
 // freeQueuePositions frees the schedule's list of queue positions. The controller reads only Tracker.queueStates.
-func (t *Tracker) dropPlaces() {
+func (t *Tracker) freeQueuePositions() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.schedule.Places = nil

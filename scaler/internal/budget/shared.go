@@ -46,9 +46,9 @@ func (t *Tracker) sharedState(r Request, ledger []reservation) State {
 	defer func() { t.reserved = localReservations }()
 
 	s := t.fullState(r)
-	if s.turn.Open { // This shard has admitted the scale-down. Recompute that with all reservations.
-		history := t.past(r.now)
-		s.turn = fleet.Plan(r.now, &t.policy, &history, []fleet.Candidate{{Key: r.key, Group: s.group}}).Places[0].Turn
+	if s.queueState.Open { // This shard has admitted the scale-down. Recompute that with all reservations.
+		history := t.scaleDownHistory(r.now)
+		s.queueState = fleet.Plan(r.now, &t.policy, &history, []fleet.Candidate{{Key: r.key, Group: s.group}}).Places[0].Turn
 	}
 	return s
 }
@@ -57,7 +57,7 @@ func (t *Tracker) sharedState(r Request, ledger []reservation) State {
 func (t *Tracker) uncounted(ledger []reservation) (entries []entry) {
 	latest := map[fleet.Key]time.Time{}
 	for _, confirmed := range []map[types.NamespacedName]entry{t.scaleDowns, t.disruptions, t.addedReplicas, t.raisedRequests} {
-		t.each(confirmed, func(e entry) { latest[e.key] = timeutil.Later(latest[e.key], e.at) })
+		t.forEachEntry(confirmed, func(e entry) { latest[e.key] = timeutil.Later(latest[e.key], e.at) })
 	}
 	for _, shared := range ledger {
 		if e := shared.entry(); e.at.After(latest[e.key]) {

@@ -29,7 +29,7 @@ func RequestFor(scaler types.NamespacedName, o *model.Observed, p *model.Policy)
 
 // State is the part of the budgets and of the scale-down queue that affects one decision.
 type State struct {
-	turn                     model.QueueState // the component's state in the scale-down queue
+	queueState               model.QueueState // the component's state in the scale-down queue
 	group                    string
 	replicaBlocked           string // why an added API server must wait, or ""
 	requestsBlocked          string // why a larger request must wait, or ""; set only by FullState
@@ -40,7 +40,7 @@ type State struct {
 
 // ApplyTo copies the state into the inputs of a decision. The model calls a disruption, which replaces pods, a move.
 func (s State) ApplyTo(o *model.Observed, p *model.Policy) {
-	o.Turn, o.Group, o.Owed, o.RequestsWait = s.turn, s.group, s.replicaBlocked, s.requestsBlocked
+	o.Turn, o.Group, o.Owed, o.RequestsWait = s.queueState, s.group, s.replicaBlocked, s.requestsBlocked
 	o.Moves, o.GroupMoves = s.fleetDisruptions, s.groupDisruptions
 	p.FleetMoves, p.FleetWithin = s.fleetBudget.Count, s.fleetBudget.Within
 	p.GroupMoves, p.GroupWithin = s.groupBudget.Count, s.groupBudget.Within
@@ -61,7 +61,7 @@ func (t *Tracker) FullState(r Request) State {
 }
 
 func (t *Tracker) state(r Request) State {
-	s := State{turn: t.turns[r.key], group: t.groupOf(r.key), fleetBudget: t.policy.Fleet.Moves}
+	s := State{queueState: t.queueStates[r.key], group: t.groupOf(r.key), fleetBudget: t.policy.Fleet.Moves}
 	if budgets, grouped := t.policy.Of(s.group); grouped {
 		s.groupBudget = budgets.Moves
 	}
@@ -74,7 +74,7 @@ func (t *Tracker) state(r Request) State {
 func (t *Tracker) fullState(r Request) State {
 	s := t.state(r)
 	s.requestsBlocked = t.requestsBlocked(s.group, r.now)
-	t.each(t.disruptions, func(e entry) {
+	t.forEachEntry(t.disruptions, func(e entry) {
 		if !e.disruptive {
 			return
 		}
@@ -89,7 +89,7 @@ func (t *Tracker) fullState(r Request) State {
 }
 
 // forEachEntry visits the confirmed entries and all reservations.
-func (t *Tracker) each(confirmed map[types.NamespacedName]entry, visit func(entry)) {
+func (t *Tracker) forEachEntry(confirmed map[types.NamespacedName]entry, visit func(entry)) {
 	for _, e := range confirmed {
 		visit(e)
 	}
@@ -122,7 +122,7 @@ func (t *Tracker) exhausted(
 ) (scope string, _ fleet.Budget) {
 	usedUp := func(b fleet.Budget, wholeFleet bool) bool {
 		used := 0
-		t.each(confirmed, func(e entry) {
+		t.forEachEntry(confirmed, func(e entry) {
 			if counts(e) && now.Sub(e.at) < b.Within && (wholeFleet || t.groupOf(e.key) == group) {
 				used++
 			}

@@ -38,7 +38,7 @@ type Tracker struct {
 	lastExpiry     time.Time
 
 	schedule         fleet.Schedule
-	turns            map[fleet.Key]model.QueueState // each candidate's state in the schedule
+	queueStates      map[fleet.Key]model.QueueState // each candidate's state in the schedule
 	admittedAt       map[fleet.Key]time.Time        // when the queue admitted a scale-down that has not happened yet
 	missedAt         map[fleet.Key]time.Time        // when an admitted scale-down failed or timed out
 	scheduled        bool                           // the first schedule has been computed
@@ -78,7 +78,9 @@ type entry struct {
 	dryRun        bool
 }
 
-func (e entry) counts() bool { return e.scaleDown || e.disruptive || e.addsReplica || e.raisesRequest }
+func (e entry) usesBudget() bool {
+	return e.scaleDown || e.disruptive || e.addsReplica || e.raisesRequest
+}
 
 func (e entry) expired(now time.Time) bool {
 	return now.Sub(e.at) > maxWindow && now.Sub(e.rolledBackAt) > maxWindow
@@ -104,7 +106,7 @@ func NewTracker(defaults fleet.Policy) *Tracker {
 		addedReplicas:  map[types.NamespacedName]entry{},
 		raisedRequests: map[types.NamespacedName]entry{},
 		dryRuns:        map[fleet.Key]dryRun{},
-		turns:          map[fleet.Key]model.QueueState{},
+		queueStates:    map[fleet.Key]model.QueueState{},
 		admittedAt:     map[fleet.Key]time.Time{},
 		missedAt:       map[fleet.Key]time.Time{},
 		dirty:          true,

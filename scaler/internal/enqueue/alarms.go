@@ -55,7 +55,7 @@ func (a *Alarms) run(ctx context.Context, queue requestQueue) {
 			pods, tenants := alarm.Pressing() // pods with high usage, and tenants whose probe result changed
 			a.checker.checkNow(a.forPods(ctx, pods))
 			for _, name := range tenants {
-				add(queue, alarmPriority, 0, requestsFor(a.mapper.index.ForTenant(name)))
+				addWithPriority(queue, mediumPriority, 0, requestsFor(a.mapper.index.ForTenant(name)))
 			}
 		}
 	}

@@ -31,30 +31,32 @@ type CheckFunc func(ctx context.Context, key client.ObjectKey) (upToDate, checkO
 // reconcile. It checks periodically, to notice changes that cause no event, such as the end of a stabilization window.
 // It also checks after frequent events that rarely matter: new recommendations, and usage above a request.
 type Checker struct {
-	check  CheckFunc
-	period time.Duration
-	cpu    *CPULimiter
-	due    priorityqueue.PriorityQueue[reconcile.Request]
+	check      CheckFunc
+	period     time.Duration
+	cpuLimiter *CPULimiter
+	checkQueue priorityqueue.PriorityQueue[reconcile.Request]
 }
 
 // NewChecker returns a Checker. Its checks share a concurrency limit with low-priority reconciles.
 func NewChecker(check CheckFunc, period time.Duration, cpu *CPULimiter) *Checker {
-	return &Checker{check: check, period: period, cpu: cpu, due: priorityqueue.New[reconcile.Request]("clusterscaler-check")}
+	return &Checker{check: check, period: period, cpuLimiter: cpu, checkQueue: priorityqueue.New[reconcile.Request]("clusterscaler-check")}
 }
 
 // Schedule queues the next check of a ClusterScaler. Every reconcile must call it, because a check that triggers a
 // reconcile does not schedule another check.
 func (c *Checker) Schedule(request reconcile.Request, checkOften bool) {
 	if checkOften {
-		delay := c.period / (CheckPeriod / activePeriod) // frequentCheckPeriod, unless a test has changed c.period
-		add(c.due, alarmPriority, delay, []reconcile.Request{request})
+		delay := c.period / (CheckPeriod / frequentCheckPeriod) // frequentCheckPeriod, unless a test has changed c.period
+		addWithPriority(c.checkQueue, mediumPriority, delay, []reconcile.Request{request})
 		return
 	}
-	add(c.due, handler.LowPriority, wait.Jitter(c.period*4/5, 0.25), []reconcile.Request{request})
+	addWithPriority(c.checkQueue, handler.LowPriority, wait.Jitter(c.period*4/5, 0.25), []reconcile.Request{request})
 }
 
 // checkNow requests checks ahead of the periodic ones.
-func (c *Checker) checkNow(requests []reconcile.Request) { add(c.due, alarmPriority, 0, requests) }
+func (c *Checker) checkNow(requests []reconcile.Request) {
+	addWithPriority(c.checkQueue, mediumPriority, 0, requests)
+}
 
 // OnUpdate returns an event handler that requests a check after an update, and a reconcile after any other event.
 func (c *Checker) OnUpdate(mapTo handler.MapFunc) handler.EventHandler {
@@ -74,34 +76,34 @@ func (h checkOnUpdate) Update(ctx context.Context, e event.UpdateEvent, _ reques
 // Source returns a controller source that starts the check workers, one for each low-priority slot of the CPULimiter.
 func (c *Checker) Source() ctrlsource.Source {
 	return ctrlsource.Func(func(ctx context.Context, reconcileQueue requestQueue) error {
-		context.AfterFunc(ctx, c.due.ShutDown)
+		context.AfterFunc(ctx, c.checkQueue.ShutDown)
 		limiter := rate.NewLimiter(maxCheckRate, 1)
-		for range cap(c.cpu.low) {
-			go c.run(ctx, limiter, reconcileQueue)
+		for range cap(c.cpuLimiter.lowPrioritySlots) {
+			go c.runWorker(ctx, limiter, reconcileQueue)
 		}
 		return nil
 	})
 }
 
-func (c *Checker) run(ctx context.Context, limiter *rate.Limiter, reconcileQueue requestQueue) {
+func (c *Checker) runWorker(ctx context.Context, limiter *rate.Limiter, reconcileQueue requestQueue) {
 	for {
-		request, priority, shutdown := c.due.GetWithPriority()
+		request, priority, shutdown := c.checkQueue.GetWithPriority()
 		if shutdown || priority == handler.LowPriority && limiter.Wait(ctx) != nil {
 			return
 		}
 		if upToDate, checkOften := c.checkOne(ctx, request); upToDate {
 			c.Schedule(request, checkOften)
 		} else {
-			add(reconcileQueue, priority, 0, []reconcile.Request{request})
+			addWithPriority(reconcileQueue, priority, 0, []reconcile.Request{request})
 		}
-		c.due.Done(request)
+		c.checkQueue.Done(request)
 	}
 }
 
 func (c *Checker) checkOne(ctx context.Context, request reconcile.Request) (upToDate, checkOften bool) {
-	c.cpu.low <- struct{}{} // Acquire the semaphore.
+	c.cpuLimiter.lowPrioritySlots <- struct{}{} // Acquire the semaphore.
 	defer func() {
-		<-c.cpu.low
+		<-c.cpuLimiter.lowPrioritySlots
 		if cause := recover(); cause != nil { // A panic for one ClusterScaler must not crash the process.
 			ctrl.LoggerFrom(ctx).Error(nil, "Check panicked", "clusterScaler", request, "panic", cause)
 		}

@@ -13,13 +13,13 @@ import (
 // processor free: Go polls the network when a processor is idle, so with all of them busy, an OOM kill would wait at
 // every step.
 type CPULimiter struct {
-	normal, low chan struct{} // semaphores
-	lowPriority sync.Map      // the low-priority requests that are being processed
+	normalSlots, lowPrioritySlots chan struct{} // semaphores
+	lowPriority                   sync.Map      // the low-priority requests that are being processed
 }
 
 // NewCPULimiter returns a limiter for a number of processors.
 func NewCPULimiter(processors int) *CPULimiter {
-	return &CPULimiter{normal: make(chan struct{}, processors), low: make(chan struct{}, max(processors-1, 1))}
+	return &CPULimiter{normalSlots: make(chan struct{}, processors), lowPrioritySlots: make(chan struct{}, max(processors-1, 1))}
 }
 
 // Acquire blocks until the request may compute. Call release before any I/O.
@@ -31,9 +31,9 @@ func (l *CPULimiter) Acquire(request reconcile.Request) (release func()) {
 
 func (l *CPULimiter) semaphoreFor(request reconcile.Request) chan struct{} {
 	if _, low := l.lowPriority.Load(request); low {
-		return l.low
+		return l.lowPrioritySlots
 	}
-	return l.normal
+	return l.normalSlots
 }
 
 // NewQueue returns the controller's usual priority queue, wrapped so that the limiter learns each request's priority.

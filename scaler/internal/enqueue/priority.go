@@ -16,7 +16,7 @@ import (
 
 const (
 	// mediumPriority ranks below watch events and above routine work.
-	alarmPriority = handler.LowPriority + 1
+	mediumPriority = handler.LowPriority + 1
 
 	// A change that affects all tenants is enqueued in batches, so that it does not saturate the API server. At 400 per
 	// second, 10,000 tenants take less than half a minute.
@@ -24,7 +24,7 @@ const (
 	batchInterval = 50 * time.Millisecond
 
 	// frequentCheckPeriod is the check interval of a target that may need scaling soon. Usage is polled as often.
-	activePeriod = 15 * time.Second
+	frequentCheckPeriod = 15 * time.Second
 	// RecentWindow is for how long a target is checked frequently after its creation, a resize or an OOM kill.
 	RecentWindow = 30 * time.Minute
 )
@@ -40,7 +40,7 @@ func (r *Requeue) Within(d time.Duration) { r.after = podresize.Sooner(r.after, 
 // Result returns the earliest requested time. A distant one gets low priority; otherwise the request would keep the
 // priority of its last event, long after that event.
 func (r *Requeue) Result() reconcile.Result {
-	if r.after > activePeriod {
+	if r.after > frequentCheckPeriod {
 		return reconcile.Result{RequeueAfter: r.after, Priority: new(handler.LowPriority)}
 	}
 	return reconcile.Result{RequeueAfter: r.after}
@@ -50,12 +50,12 @@ func (r *Requeue) Result() reconcile.Result {
 func addInBatches(queue requestQueue, requests []reconcile.Request) {
 	var delay time.Duration
 	for batch := range slices.Chunk(requests, batchSize) {
-		add(queue, handler.LowPriority, delay, batch)
+		addWithPriority(queue, handler.LowPriority, delay, batch)
 		delay += batchInterval
 	}
 }
 
-func add(queue requestQueue, priority int, delay time.Duration, requests []reconcile.Request) {
+func addWithPriority(queue requestQueue, priority int, delay time.Duration, requests []reconcile.Request) {
 	if byPriority, ok := queue.(priorityqueue.PriorityQueue[reconcile.Request]); ok {
 		byPriority.AddWithOpts(priorityqueue.AddOpts{Priority: &priority, After: delay}, requests...)
 		return

@@ -88,7 +88,7 @@ func (s *Store) SetStatus(ctx context.Context, r *v1alpha1.ScalingRecord, status
 
 // SyncStatuses updates a component's records to match its observed state, and calls onChange before each update.
 // It returns the time until they need another check; zero means never.
-func (s *Store) Follow(
+func (s *Store) SyncStatuses(
 	ctx context.Context, records []*v1alpha1.ScalingRecord, state *model.Observed, p *model.Policy,
 	onChange func(*v1alpha1.ScalingRecord, *v1alpha1.ScalingRecordStatus),
 ) (recheck time.Duration, err error) {

@@ -186,7 +186,7 @@ func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (bu
 
 // measureLoad returns the load between the snapshot stored under key and a new one, which replaces it. It returns nil
 // on the first call, and until the stored snapshot is at least span old.
-func (r *Reconciler) measure(
+func (r *Reconciler) measureLoad(
 	ctx context.Context, o *observed, t *target.Target, key any, span time.Duration,
 ) (*interval, error) {
 	cached, found := r.baselines.Get(key)
@@ -207,7 +207,7 @@ func (r *Reconciler) measure(
 
 // recordStorm records a rule if a storm is going on. The interval that shows this also gives the load before the rule.
 func (r *Reconciler) recordStorm(ctx context.Context, o *observed, t *target.Target) error {
-	latest, err := r.measure(ctx, o, t, t.Tenant.UID, beforeSpan)
+	latest, err := r.measureLoad(ctx, o, t, t.Tenant.UID, beforeSpan)
 	if latest == nil {
 		return err
 	}
@@ -264,17 +264,17 @@ func (r *Reconciler) updateRecord(
 	ctx context.Context, o *observed, t *target.Target, rec *v1alpha1.ScalingRecord,
 ) (open bool, err error) {
 	status := rec.Status.DeepCopy()
-	o.advance(rec, status)
+	o.advancePhase(rec, status)
 	if o.measurable(rec, status) {
 		var after *interval
-		after, err = r.measure(ctx, o, t, rec.UID, afterSpan)
+		after, err = r.measureLoad(ctx, o, t, rec.UID, afterSpan)
 		if after != nil {
-			conclude(status, after.load, o.now, o.settled(rec))
+			recordEffect(status, after.load, o.now, o.settleTimeElapsed(rec))
 		}
 	}
 	if !equality.Semantic.DeepEqual(status, &rec.Status) {
 		err = errors.Join(err, r.history.SetStatus(ctx, rec, *status))
 	}
-	loading := status.Phase == v1alpha1.PhaseApplied && !o.settled(rec)
+	loading := status.Phase == v1alpha1.PhaseApplied && !o.settleTimeElapsed(rec)
 	return loading || status.Phase == v1alpha1.PhaseEffective, err
 }

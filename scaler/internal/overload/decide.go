@@ -76,7 +76,7 @@ func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
 	for _, s := range o.suspects {
 		switch rule := s.rule(o.now.Add(o.policy.RuleDuration)); {
 		case min(s.Seconds, s.secondsPerMinute(latest)) < threshold: // too cheap, or it has stopped
-		case o.settling(&rule):
+		case o.earlierRuleTooNew(&rule):
 			return nil
 		case o.needsRule(s):
 			return o.newRecord(&s, &rule, o.merged.WindowSeconds)
@@ -88,14 +88,14 @@ func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
 }
 
 // earlierRuleTooNew reports whether a rule is younger than recoveryTime, or than settleTime if it has the same client.
-func (o *observed) settling(rule *v1alpha1.APIGatewayRule) bool {
+func (o *observed) earlierRuleTooNew(rule *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
-		tooNew := o.now.Sub(r.Spec.DecidedAt.Time) < recoveryTime || !o.settled(r) && sameClient(r.Spec.Rule, rule)
+		tooNew := o.now.Sub(r.Spec.DecidedAt.Time) < recoveryTime || !o.settleTimeElapsed(r) && sameClient(r.Spec.Rule, rule)
 		return tooNew && !r.Spec.DryRun && !o.expired(r.Spec.Rule)
 	})
 }
 
-func (o *observed) settled(r *v1alpha1.ScalingRecord) bool {
+func (o *observed) settleTimeElapsed(r *v1alpha1.ScalingRecord) bool {
 	return o.now.Sub(r.Spec.DecidedAt.Time) >= settleTime
 }
 
@@ -106,7 +106,7 @@ func (o *observed) hasHits(rule *v1alpha1.APIGatewayRule) bool {
 // stoppedByItself reports whether the client stopped by itself before the record's rule affected any request.
 func (o *observed) stoppedByItself(r *v1alpha1.ScalingRecord) bool {
 	ongoing := func(s storm) bool { return sameClient(r.Spec.Rule, new(s.rule(o.now))) }
-	return r.Status.Phase == v1alpha1.PhaseEffective && o.settled(r) && len(o.reports) > 0 &&
+	return r.Status.Phase == v1alpha1.PhaseEffective && o.settleTimeElapsed(r) && len(o.reports) > 0 &&
 		!o.hasHits(r.Spec.Rule) && !slices.ContainsFunc(o.suspects, ongoing)
 }
 
@@ -180,7 +180,7 @@ func (o *observed) inForce(name string) bool {
 }
 
 // advancePhase moves a record's status on, up to the phase Effective. The desired rules must have been stored.
-func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
+func (o *observed) advancePhase(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
 	now, rule := metav1.NewMicroTime(o.now), r.Spec.Rule
 	switch {
 	case pending(r):

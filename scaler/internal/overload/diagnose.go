@@ -90,7 +90,7 @@ func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
 // secondsPerMinute returns the API server time that the storm used per minute of an interval; zero if it has stopped.
 func (s *storm) secondsPerMinute(during *interval) (pace float64) {
 	prefix, isPattern := strings.CutSuffix(s.User, "*")
-	for k, seconds := range during.spent {
+	for k, seconds := range during.secondsByClient {
 		sameUser := k.User == s.User || isPattern && strings.HasPrefix(k.User, prefix)
 		if sameUser && k.Verb == s.Verb && k.Resource == s.Resource && strings.HasPrefix(k.UserAgent, s.UserAgent) {
 			pace += seconds / during.length.Minutes()

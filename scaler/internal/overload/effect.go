@@ -40,9 +40,9 @@ type snapshot struct {
 
 // interval is what happened between two snapshots.
 type interval struct {
-	length time.Duration
-	load   *v1alpha1.ControlPlaneLoad
-	spent  map[listcost.Key]float64 // seconds, by client
+	length          time.Duration
+	load            *v1alpha1.ControlPlaneLoad
+	secondsByClient map[listcost.Key]float64 // seconds, by client
 }
 
 // counters holds one scrape per pod. The entry of a pod that could not be scraped is nil.
@@ -115,13 +115,13 @@ func (s *snapshot) since(earlier *snapshot) *interval {
 
 		EtcdBytesPerSecond: s.etcd.rate(earlier.etcd, sentBytes),
 	}
-	return &interval{length: s.at.Sub(earlier.at), load: load, spent: s.reports.since(earlier.reports)}
+	return &interval{length: s.at.Sub(earlier.at), load: load, secondsByClient: s.reports.since(earlier.reports)}
 }
 
 // measurable reports whether the load from now on can be attributed to the record's rule.
 func (o *observed) measurable(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) bool {
 	return s.Phase == v1alpha1.PhaseEffective && s.EffectiveAt != nil && o.now.Sub(s.EffectiveAt.Time) >= drainTime &&
-		(o.hasHits(r.Spec.Rule) || o.settled(r))
+		(o.hasHits(r.Spec.Rule) || o.settleTimeElapsed(r))
 }
 
 // unit defines how a measured value is printed. A difference of up to noise units is neither a rise nor a fall.
@@ -141,9 +141,9 @@ type change struct {
 	before, after *resource.Quantity
 }
 
-func (c change) known() bool { return c.before != nil && c.after != nil }
-func (c change) lost() bool  { return c.before != nil && c.after == nil }
-func (c change) rose() bool  { return c.known() && c.of(c.after) > c.of(c.before)+c.noise }
+func (c change) known() bool            { return c.before != nil && c.after != nil }
+func (c change) missingAfterRule() bool { return c.before != nil && c.after == nil }
+func (c change) rose() bool             { return c.known() && c.of(c.after) > c.of(c.before)+c.noise }
 
 func (c change) fell() bool {
 	return c.known() && c.of(c.before)-c.of(c.after) > max(c.noise, c.of(c.before)/5)
@@ -159,7 +159,7 @@ func (c change) String() string {
 // recordEffect writes a rule's effect to the status. The rule helped if a CPU usage or etcd's traffic fell by 20% and
 // none rose. Memory is ignored, because Go releases it only minutes later. An outage lowers the load too, so if a pod
 // could not be scraped, the status is left for another measurement, unless this is the last attempt.
-func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, lastAttempt bool) {
+func recordEffect(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, lastAttempt bool) {
 	before := &v1alpha1.ControlPlaneLoad{}
 	if s.Effect != nil && s.Effect.Before != nil {
 		before = s.Effect.Before
@@ -172,7 +172,7 @@ func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad,
 	figures := fmt.Sprintf("%s, %s, %s, %s, %s", rates[0], rates[1], rates[2],
 		change{"API server memory", gibibytes, before.APIServer.Memory, after.APIServer.Memory},
 		change{"etcd memory", gibibytes, before.Etcd.Memory, after.Etcd.Memory})
-	switch missing, firstRise := slices.ContainsFunc(rates, change.lost), slices.IndexFunc(rates, change.rose); {
+	switch missing, firstRise := slices.ContainsFunc(rates, change.missingAfterRule), slices.IndexFunc(rates, change.rose); {
 	case missing && !lastAttempt:
 		return
 	case missing || !slices.ContainsFunc(rates, change.known):

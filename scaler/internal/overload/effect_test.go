@@ -23,7 +23,7 @@ func TestOnlyAFallOfTheLoadIsASuccess(t *testing.T) {
 	} {
 		var s v1alpha1.ScalingRecordStatus
 		must(t, yaml.UnmarshalStrict([]byte(before+"\nafter: "+after), &s.Effect))
-		conclude(&s, s.Effect.After, time.Now(), true)
+		recordEffect(&s, s.Effect.After, time.Now(), true)
 		if got := string(s.Phase) + ": " + s.Message; !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %q, want %q", after, got, want)
 		}

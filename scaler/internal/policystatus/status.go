@@ -15,7 +15,7 @@ import (
 
 // Reasons of a ScalingPolicy's conditions. Package policy has further reasons for Stalled.
 const (
-	reasonHeard            = "Heard" // Ready
+	reasonAccepted         = "Heard" // Ready
 	reasonBadSelector      = "BadSelector"
 	reasonBadWindow        = "BadWindow"
 	reasonUnknownComponent = "UnknownComponent"
@@ -36,7 +36,7 @@ func (r *Reconciler) withStatus(p *v1alpha1.ScalingPolicy, finding *policy.Findi
 	if requestedAt, ok := fluxmeta.ReconcileAnnotationValue(p.Annotations); ok {
 		updated.Status.LastHandledReconcileAt = requestedAt
 	}
-	condition := conditions.Is(v1alpha1.ReadyCondition, reasonHeard, readyMessage(p, finding.Reaches))
+	condition := conditions.Is(v1alpha1.ReadyCondition, reasonAccepted, readyMessage(p, finding.Reaches))
 	if reason, message := r.problem(p, finding, now); reason != "" {
 		condition = conditions.Is(v1alpha1.StalledCondition, reason, message)
 	}

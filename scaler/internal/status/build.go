@@ -67,7 +67,7 @@ func Build(in *Input) v1alpha1.ClusterScalerStatus {
 	if probesWarmingUp(first, old.Probe, s.Probe) {
 		s = keepDuringWarmUp(old, &s)
 	}
-	return unlessOnlyIdleContinues(in, &s)
+	return skipIdleOnlyUpdate(in, &s)
 }
 
 func buildComponents(in *Input) []v1alpha1.ScaledComponent {

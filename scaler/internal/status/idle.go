@@ -14,7 +14,7 @@ const needNoisePercent = 5
 
 // skipIdleOnlyUpdate returns the old status if the only change is that its idle periods continue, which the uptime
 // Lease already shows. Whenever the status is written for another reason, it gets the exact values.
-func unlessOnlyIdleContinues(in *Input, next *v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScalerStatus {
+func skipIdleOnlyUpdate(in *Input, next *v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScalerStatus {
 	old, kept := &in.Scaler.Status, *next
 	kept.Components = slices.Clone(next.Components)
 	for i := range min(len(old.Components), len(kept.Components)) {

@@ -71,7 +71,7 @@ func (a extraArgs) values(name string) (values []string) {
 	return values
 }
 
-func describeCluster(data content, servingNames []string) (*cluster, error) {
+func describeCluster(data snapshotContent, servingNames []string) (*cluster, error) {
 	c := &cluster{servingNames: servingNames, nodeRanges: map[string][]string{}}
 	var services networkingv1.ServiceCIDR
 	config, configErr := data.configMap(kubeadmConfigKey)

@@ -30,7 +30,7 @@ const (
 const revisionSize = 17
 
 // snapshotContent holds the parts of an etcd snapshot that the adoption needs.
-type content struct {
+type snapshotContent struct {
 	// values maps each key that describes the cluster to its current, decrypted value.
 	values map[string][]byte
 	// unreadable is the set of keys whose current value cannot be decrypted.
@@ -38,8 +38,8 @@ type content struct {
 }
 
 // readContent replays all revisions in a verified snapshot file to find the current value of each key.
-func readContent(ctx context.Context, file string, keys decrypter) (content, error) {
-	c := content{values: map[string][]byte{}, unreadable: map[string]bool{}}
+func readContent(ctx context.Context, file string, keys decrypter) (snapshotContent, error) {
+	c := snapshotContent{values: map[string][]byte{}, unreadable: map[string]bool{}}
 	db, err := bolt.Open(file, 0o600, &bolt.Options{ReadOnly: true})
 	if err != nil {
 		return c, err
@@ -73,12 +73,12 @@ func describesCluster(key string) bool {
 }
 
 // keysWithPrefix returns the keys in values that have the prefix, sorted.
-func (c content) keysWithPrefix(prefix string) []string {
+func (c snapshotContent) keysWithPrefix(prefix string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.values)), func(key string) bool { return !strings.HasPrefix(key, prefix) })
 }
 
 // decode decodes the value of a key into an object. It leaves the object unchanged if the key does not exist.
-func (c content) decode(key string, into runtime.Object) error {
+func (c snapshotContent) decode(key string, into runtime.Object) error {
 	raw, exists := c.values[key]
 	if !exists {
 		return nil
@@ -89,7 +89,7 @@ func (c content) decode(key string, into runtime.Object) error {
 	return nil
 }
 
-func (c content) configMap(key string) (map[string]string, error) {
+func (c snapshotContent) configMap(key string) (map[string]string, error) {
 	var configMap corev1.ConfigMap
 	err := c.decode(key, &configMap)
 	return configMap.Data, err

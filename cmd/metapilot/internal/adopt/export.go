@@ -111,7 +111,7 @@ func (e *exporter) patch(ctx context.Context, format string) error {
 // write writes the files of the export. The manifest is written last, so its presence marks the export as complete.
 func (e *exporter) write(ctx context.Context) error {
 	generation := e.tenant.Generation
-	if err := poll(ctx, e.progress, func() (string, error) { return e.awaitStopped(ctx) }); err != nil {
+	if err := poll(ctx, e.progress, func() (string, error) { return e.checkHibernated(ctx) }); err != nil {
 		return err
 	}
 	secret := &corev1.Secret{}
@@ -159,7 +159,7 @@ func (e *exporter) saveEncryptionConfig(ctx context.Context) error {
 	return os.WriteFile(filepath.Join(e.dir, encryptionKey), secret.Data[ref.Key], 0o600)
 }
 
-func (e *exporter) awaitStopped(ctx context.Context) (waitReason string, _ error) {
+func (e *exporter) checkHibernated(ctx context.Context) (waitReason string, _ error) {
 	var pods corev1.PodList
 	current := &v1alpha1.TenantCluster{}
 	if err := errors.Join(e.client.Get(ctx, e.key, current), e.client.List(ctx, &pods, client.InNamespace(e.tenant.Status.Namespace),

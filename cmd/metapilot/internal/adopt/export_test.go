@@ -66,14 +66,14 @@ func TestExportWritesNoOtherSecretAsItsKeys(t *testing.T) {
 func TestExportLosesNoWrites(t *testing.T) {
 	f := &fixture{T: t}
 	e := f.exporterWith("apiVersion: v1, kind: Pod, metadata: {namespace: tc-prod, labels: {" + v1alpha1.ComponentLabel + ": kube-apiserver}}")
-	if waiting, err := e.awaitStopped(t.Context()); waiting == "" || err != nil {
+	if waiting, err := e.checkHibernated(t.Context()); waiting == "" || err != nil {
 		t.Errorf("it does not wait for a running API server: %v", err)
 	}
 	_, err := e.manifest(t.Context(), e.tenant.Generation-1)
 	f.expect(err, "may have served requests")
 	e.tenant.Spec.Hibernate = false
 	f.must(e.client.Update(t.Context(), e.tenant))
-	_, err = e.awaitStopped(t.Context())
+	_, err = e.checkHibernated(t.Context())
 	f.expect(err, "spec.hibernate was changed back")
 }
 

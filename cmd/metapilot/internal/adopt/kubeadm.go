@@ -35,7 +35,7 @@ func (a *options) readKubeadm(ctx context.Context, s *source) (err error) {
 	if err != nil {
 		return fmt.Errorf("reading the snapshot: %w", err)
 	}
-	for _, check := range []func(*source, content) error{a.checkDecryption, a.checkCAs, a.checkStopped} {
+	for _, check := range []func(*source, snapshotContent) error{a.checkDecryption, a.checkCAs, a.checkStopped} {
 		if err := check(s, data); err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func (a *options) readSnapshot(ctx context.Context, s *source) error {
 	return s.addSnapshot(ctx, file, "")
 }
 
-func (a *options) checkDecryption(_ *source, data content) error {
+func (a *options) checkDecryption(_ *source, data snapshotContent) error {
 	if len(data.unreadable) == 0 {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (a *options) checkDecryption(_ *source, data content) error {
 }
 
 // checkCAs compares the PKI folder with the CAs that the cluster's API servers have published.
-func (a *options) checkCAs(s *source, data content) error {
+func (a *options) checkCAs(s *source, data snapshotContent) error {
 	published, err := data.configMap(authenticationKey)
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (a *options) checkCAs(s *source, data content) error {
 	return nil
 }
 
-func (a *options) checkStopped(s *source, data content) error {
+func (a *options) checkStopped(s *source, data snapshotContent) error {
 	running := data.keysWithPrefix(apiServerPrefix)
 	if len(running) == 0 {
 		return nil

@@ -138,11 +138,11 @@ func connect(ctx context.Context, config *rest.Config, namespace string) (*clust
 	}
 	c.version = version.GitVersion
 	c.client, err = client.New(config, client.Options{Scheme: scheme})
-	c.shareLists(ctx)
+	c.initCachedLists(ctx)
 	return c, err
 }
 
-func (c *cluster) shareLists(ctx context.Context) {
+func (c *cluster) initCachedLists(ctx context.Context) {
 	c.tenants = sync.OnceValues(func() ([]v1alpha1.TenantCluster, error) {
 		tenants, err := list[v1alpha1.TenantCluster](ctx, c, &v1alpha1.TenantClusterList{})
 		return tenants, ignoreMissingKind(err)

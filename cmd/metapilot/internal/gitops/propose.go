@@ -188,7 +188,7 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet 
 func proposalFiles(tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
 	errs := []error{errors.New("found no file to which a ScalingPolicy can be added for this cell alone; change the bounds by hand")}
 	for _, location := range c.Homes() {
-		files, err := editHome(tree, location, c.Namespace, bounds, until)
+		files, err := addPolicyAt(tree, location, c.Namespace, bounds, until)
 		// The inline values of a product's HelmRelease affect only its own cell, so the costly check is skipped.
 		if err == nil && (location.Values == "" || c.Product == "") {
 			err = checkProposal(tree, fleet, c, files)
@@ -202,7 +202,7 @@ func proposalFiles(tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bound
 }
 
 // addPolicyAt adds the ScalingPolicy to the Helm values or the manifest folder of location. It returns the edited files.
-func editHome(tree *gitops.Tree, location gitops.Home, namespace string, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
+func addPolicyAt(tree *gitops.Tree, location gitops.Home, namespace string, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	edit := func(name string, change func(text []byte) ([]byte, error)) error {
 		target, text, err := tree.Editable(name)

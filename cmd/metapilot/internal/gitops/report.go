@@ -32,7 +32,7 @@ const snapshotsFolder = "snapshots"
 // defaultMaxSnapshotAge is the default of --max-snapshot-age.
 const defaultMaxSnapshotAge = 7 * 24 * time.Hour
 
-type changeOptions struct {
+type reportOptions struct {
 	repository     *repositoryOptions
 	snapshots      string
 	maxSnapshotAge time.Duration
@@ -45,7 +45,7 @@ type changeOptions struct {
 }
 
 func impactReportCommand(ro *repositoryOptions) *cobra.Command {
-	co := changeOptions{repository: ro}
+	co := reportOptions{repository: ro}
 	cmd := &cobra.Command{
 		Use:   "report [FROM [TO]]",
 		Short: "Report how a change affects tenants: restarts, sizes and nodes",
@@ -88,7 +88,7 @@ func addSnapshotFlags(f *pflag.FlagSet, directory *string, maxAge *time.Duration
 }
 
 // check validates the flags and returns the node size that they describe.
-func (co *changeOptions) check() (node report.Amounts, err error) {
+func (co *reportOptions) check() (node report.Amounts, err error) {
 	cpu, cpuErr := resource.ParseQuantity(co.node.cpu)
 	memory, memoryErr := resource.ParseQuantity(co.node.memory)
 	for _, output := range co.outputs {
@@ -110,7 +110,7 @@ func (co *changeOptions) check() (node report.Amounts, err error) {
 	return report.Amounts{MilliCPU: cpu.MilliValue(), Bytes: memory.Value()}, cli.CheckLimit(co.limits.Top)
 }
 
-func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
+func (co *reportOptions) run(cmd *cobra.Command, args []string) error {
 	node, err := co.check()
 	if err = cmp.Or(err, co.filter.parse(cmd)); err != nil {
 		return err
@@ -136,7 +136,7 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 }
 
 // summarize returns the command's error. It includes the messages only if the report was not printed to stdout.
-func (co *changeOptions) summarize(messages []string) error {
+func (co *reportOptions) summarize(messages []string) error {
 	if slices.ContainsFunc(co.outputs, func(o string) bool { return !strings.Contains(o, "=") || strings.HasSuffix(o, "=-") }) {
 		return fmt.Errorf("the report has %s", render.Count(len(messages), "error"))
 	}
@@ -153,7 +153,7 @@ func writeReport(stdout io.Writer, output string, r *report.Report, l report.Lim
 }
 
 // compare renders two revisions of the repository, and builds the report of their differences and forecast effects.
-func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Report, error) {
+func (co *reportOptions) compare(cmd *cobra.Command, args []string) (*report.Report, error) {
 	ctx := cmd.Context()
 	old, next, warnings, err := co.repository.renderBoth(cmd, args)
 	if err != nil {
@@ -192,7 +192,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 }
 
 // accept marks the findings for the paths in --accept as harmless, and returns a warning for each path.
-func (co *changeOptions) accept(findings []rendered.Finding) (warnings []string) {
+func (co *reportOptions) accept(findings []rendered.Finding) (warnings []string) {
 	for _, name := range co.accepted {
 		warning := "--accept " + name + " has no effect; use the path that a \"not assessed\" error names"
 		for i := range findings {

@@ -68,14 +68,14 @@ func runStatus(cmd *cobra.Command, o *cli.Options, args []string) (cli.Result, e
 	}
 	tc := &tenants[i]
 	pods, err := readPods(cmd.Context(), c, tc)
-	headline := readHeadlines(cmd.Context(), o, c, tc.Namespace, tenants[i:i+1]).ofTenant(tc)
+	headline := readHeadlineInputs(cmd.Context(), o, c, tc.Namespace, tenants[i:i+1]).tenantHeadline(tc)
 	return cli.Result{Data: cli.WithKind(tc), Text: func(out *render.Text) { writeTenant(out, tc, headline, pods) }}, err
 }
 
 func tenantsResult(
 	ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster,
 ) (cli.Result, error) {
-	headlines := readHeadlines(ctx, o, c, namespace, tenants)
+	headlines := readHeadlineInputs(ctx, o, c, namespace, tenants)
 	table := render.Table{
 		Empty: "No tenants found " + cli.InNamespace(namespace) + ".",
 		Columns: []render.Column{
@@ -99,7 +99,7 @@ func tenantsResult(
 			ready = condition.Status
 		}
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
-			requests.formatRequests(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(headlines.ofTenant(tc)))
+			requests.formatRequests(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(headlines.tenantHeadline(tc)))
 	}
 	workloads := headlines.workloadsTable(o)
 	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { writeTables(out, &table, workloads) }}, nil
@@ -131,7 +131,7 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, headline *explain
 }
 
 // headlineInputs holds the objects needed to compute a headline: the one-line status that metapilot explain shows.
-type headlines struct {
+type headlineInputs struct {
 	scalers   map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
 	rules     map[client.ObjectKey][]v1alpha1.ScalingRecord // records of API gateway rules, by ClusterScaler
 	downtime  map[string]time.Duration                      // of the cluster-scaler, by shard
@@ -140,8 +140,8 @@ type headlines struct {
 	readErr error
 }
 
-func readHeadlines(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *headlines {
-	inputs := &headlines{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
+func readHeadlineInputs(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *headlineInputs {
+	inputs := &headlineInputs{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
 	inputs.downtime = map[string]time.Duration{}
 	for i := range tenants {
 		shard := shardlease.ShardOf(&tenants[i])
@@ -168,7 +168,7 @@ func readHeadlines(ctx context.Context, o *cli.Options, c client.Client, namespa
 }
 
 // readRules reads the ScalingRecords of API gateway rules, which are the only records that a headline depends on.
-func (inputs *headlines) readRules(ctx context.Context, c client.Client, namespace string) error {
+func (inputs *headlineInputs) readRules(ctx context.Context, c client.Client, namespace string) error {
 	return cli.Each(ctx, c, "ScalingRecords", namespace, &v1alpha1.ScalingRecordList{}, func(r *v1alpha1.ScalingRecord) {
 		if r.Spec.Rule != nil {
 			key := client.ObjectKey{Namespace: r.Namespace, Name: r.Spec.Scaler}
@@ -177,7 +177,7 @@ func (inputs *headlines) readRules(ctx context.Context, c client.Client, namespa
 	})
 }
 
-func (inputs *headlines) ofTenant(tc *v1alpha1.TenantCluster) *explain.Headline {
+func (inputs *headlineInputs) tenantHeadline(tc *v1alpha1.TenantCluster) *explain.Headline {
 	e := &explain.Explanation{Tenant: tc, Scaler: inputs.scalers[client.ObjectKeyFromObject(tc)], Now: time.Now()}
 	e.Downtime = inputs.downtime[shardlease.ShardOf(tc)]
 	if e.Scaler != nil {

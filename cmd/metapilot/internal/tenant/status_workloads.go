@@ -17,12 +17,12 @@ import (
 )
 
 // workloadsHeadline returns the one-line status of a ClusterScaler for plain workloads, which has no TenantCluster.
-func (inputs *headlines) ofWorkloads(cs *v1alpha1.ClusterScaler) *explain.Headline {
+func (inputs *headlineInputs) workloadsHeadline(cs *v1alpha1.ClusterScaler) *explain.Headline {
 	return (&explain.Explanation{Scaler: cs, Now: time.Now(), Downtime: inputs.downtime[shardlease.ShardOf(nil)]}).Headline()
 }
 
 // workloadsTable lists the ClusterScalers that have no TenantCluster.
-func (inputs *headlines) workloadsTable(o *cli.Options) *render.Table {
+func (inputs *headlineInputs) workloadsTable(o *cli.Options) *render.Table {
 	table := &render.Table{Columns: []render.Column{
 		{Name: "Control plane"}, {Name: "Up"}, {Name: "Down"}, {Name: "Components"}, {Name: "Requests"}, {Name: "Age"},
 		cli.BelowColumn("Status"),
@@ -38,7 +38,7 @@ func (inputs *headlines) workloadsTable(o *cli.Options) *render.Table {
 			requests.add(resources{millicores: pods * perPod.CPU, bytes: pods * perPod.Memory, known: true})
 		}
 		table.Add(cs.Namespace+"/"+cs.Name, string(cs.Status.Mode.Up), string(cs.Status.Mode.Down), fmt.Sprint(len(cs.Status.Components)),
-			requests.formatRequests(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(inputs.ofWorkloads(cs)))
+			requests.formatRequests(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(inputs.workloadsHeadline(cs)))
 	}
 	return table
 }
@@ -58,12 +58,12 @@ func writeTables(out *render.Text, tenants, workloads *render.Table) {
 
 // workloadsResult shows the components of one ClusterScaler that has no TenantCluster.
 func workloadsResult(ctx context.Context, o *cli.Options, c client.Client, key client.ObjectKey) (cli.Result, error) {
-	inputs := readHeadlines(ctx, o, c, key.Namespace, nil)
+	inputs := readHeadlineInputs(ctx, o, c, key.Namespace, nil)
 	i := slices.IndexFunc(inputs.workloads, func(cs *v1alpha1.ClusterScaler) bool { return cs.Name == key.Name })
 	if i < 0 {
 		return cli.Result{}, cli.TenantNotFound(key.Namespace, key.Name)
 	}
-	cs, headline := inputs.workloads[i], inputs.ofWorkloads(inputs.workloads[i])
+	cs, headline := inputs.workloads[i], inputs.workloadsHeadline(inputs.workloads[i])
 	table := render.Table{Empty: "No components found.", Columns: []render.Column{
 		{Name: "Component"}, {Name: "Workload"}, {Name: "Pods"}, cli.WrappedColumn("Size"),
 	}}

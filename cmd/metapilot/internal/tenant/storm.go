@@ -169,7 +169,7 @@ func (s *storm) overload(ctx context.Context) error {
 			return err
 		}
 		err := wait.PollUntilContextTimeout(ctx, stormPollPeriod, s.waveDuration, false, func(ctx context.Context) (bool, error) {
-			scaleUps, err := s.reportRescues(ctx)
+			scaleUps, err := s.printEmergencyScaleUps(ctx)
 			return len(scaleUps) > 0, cmp.Or(ctx.Err(), err)
 		})
 		if !errors.Is(err, context.DeadlineExceeded) {
@@ -180,7 +180,7 @@ func (s *storm) overload(ctx context.Context) error {
 }
 
 // printEmergencyScaleUps prints each emergency scale-up since the storm began once, and returns all their records.
-func (s *storm) reportRescues(ctx context.Context) ([]v1alpha1.ScalingRecord, error) {
+func (s *storm) printEmergencyScaleUps(ctx context.Context) ([]v1alpha1.ScalingRecord, error) {
 	records, err := cli.ListRecords(ctx, s.meta, s.tenant.Namespace, s.scaler)
 	records = slices.DeleteFunc(records, func(r v1alpha1.ScalingRecord) bool {
 		return s.earlierRecords[r.Name] || !model.IsRescue(r.Spec.Source)
@@ -196,7 +196,7 @@ func (s *storm) reportRescues(ctx context.Context) ([]v1alpha1.ScalingRecord, er
 
 // recovered reports whether the emergency scale-ups have taken effect in the containers, and the API is ready.
 func (s *storm) recovered(ctx context.Context) (bool, error) {
-	scaleUps, err := s.reportRescues(ctx)
+	scaleUps, err := s.printEmergencyScaleUps(ctx)
 	effective := slices.ContainsFunc(scaleUps, func(r v1alpha1.ScalingRecord) bool { return r.Status.EffectiveAt != nil })
 	pending := slices.ContainsFunc(scaleUps, func(r v1alpha1.ScalingRecord) bool {
 		return r.Status.Phase == v1alpha1.PhaseDecided || r.Status.Phase == v1alpha1.PhaseApplied

@@ -61,7 +61,7 @@ the audit webhook or a container runtime.`,
 			return cli.Result{}, err
 		}
 		ranking, err := t.rank(cmd, o, args)
-		ranking.Clients = listcost.Fold(ranking.Clients, listcost.Alike)
+		ranking.Clients = listcost.Fold(ranking.Clients, listcost.MinUsersToMerge)
 		return cli.Result{Data: ranking, Text: func(out *render.Text) { writeRanking(out, &ranking, t.limit) }}, err
 	})
 }

@@ -117,7 +117,7 @@ func (c *class) enter(ctx context.Context, request *wire.Request) result {
 	}
 	defer c.waiting.Add(-1)
 	if request.Kinds == wire.Watch {
-		return c.pace(ctx)
+		return c.waitForWatchToken(ctx)
 	}
 	delay, ok := c.reserve(waitLimit, request.Memory)
 	if !ok || !waitOut(ctx, delay) {
@@ -138,7 +138,7 @@ func (c *class) enter(ctx context.Context, request *wire.Request) result {
 }
 
 // waitForWatchToken waits without a time limit, because clients do not retry a rejected watch.
-func (c *class) pace(ctx context.Context) result {
+func (c *class) waitForWatchToken(ctx context.Context) result {
 	for outcome := passed; ; outcome = queued {
 		delay, ok := c.reserve(watchRetry, nil)
 		if !ok {

@@ -154,7 +154,7 @@ func (l *Limiter) Admit(ctx context.Context, request *wire.Request, quota Quota)
 		if t == nil {
 			t = &Ticket{limiter: l, set: set, blocks: request.Blocks}
 		}
-		if !t.meets(ctx, r, request, quota) {
+		if !t.evaluateConditions(ctx, r, request, quota) {
 			continue
 		}
 		if t.apply(ctx, r, request) == rejected {
@@ -170,7 +170,7 @@ func (l *Limiter) Admit(ctx context.Context, request *wire.Request, quota Quota)
 }
 
 // evaluateConditions checks a rule's quota and cost conditions, which are false if unknown. It sets t.estimate.
-func (t *Ticket) meets(ctx context.Context, r *rule, request *wire.Request, quota Quota) bool {
+func (t *Ticket) evaluateConditions(ctx context.Context, r *rule, request *wire.Request, quota Quota) bool {
 	if r.quotaAbove > 0 {
 		if share, _ := quota(t.set.quota); share <= r.quotaAbove {
 			return false

@@ -20,15 +20,15 @@ func reportAlarm(d *Data, o *outcome, alarm Alarm) {
 	}
 	switch alarm.Type {
 	case "NOSPACE":
-		o.add(critical, subject, "the cluster accepts only reads and deletes, because the database reached its quota",
+		o.addFinding(critical, subject, "the cluster accepts only reads and deletes, because the database reached its quota",
 			"delete data or raise --quota-backend-bytes; "+d.remedy(
 				"unless maintenance is paused, the operator then defragments and clears the alarm",
 				"then compact, defragment and run etcdctl alarm disarm"))
 	case "CORRUPT":
-		o.add(critical, subject, "the cluster rejects requests, because etcd found that members have different data",
+		o.addFinding(critical, subject, "the cluster rejects requests, because etcd found that members have different data",
 			d.remedy("unless maintenance is paused, the operator replaces a corrupt member; otherwise restore a backup",
 				"replace the corrupt member or restore a backup, then run etcdctl alarm disarm"))
 	default:
-		o.add(critical, subject, "the member has raised an alarm", "check the member's log")
+		o.addFinding(critical, subject, "the member has raised an alarm", "check the member's log")
 	}
 }

@@ -16,19 +16,19 @@ const (
 )
 
 func checkBackupAge(d *Data, o *outcome) {
-	o.missing(d.BackupsError)
+	o.addMissingData(d.BackupsError)
 	if len(d.Backups) == 0 && d.BackupsError == "" {
 		severity := warning
 		if d.Cluster.Imported { // Its owner may have other backups.
 			severity, o.notApplicable = info, true
 		}
-		o.add(severity, "", "no EtcdBackup refers to the cluster", "create an EtcdBackup")
+		o.addFinding(severity, "", "no EtcdBackup refers to the cluster", "create an EtcdBackup")
 	}
 	var latest time.Time
 	for _, b := range d.Backups {
 		checkBackup(d, o, b)
 		if b.DrillFailed {
-			o.add(critical, b.Name+" drill", "the last restore drill failed: "+b.DrillError,
+			o.addFinding(critical, b.Name+" drill", "the last restore drill failed: "+b.DrillError,
 				"take a new snapshot with "+d.command("backup")+", and verify it with "+d.command("restore")+" --dry-run")
 		}
 		latest = timeutil.Later(latest, b.BackedUpUntil)
@@ -45,15 +45,15 @@ func checkBackup(d *Data, o *outcome, b Backup) {
 	due, message := b.nextDue(d.Now)
 	switch delay := d.Now.Sub(due); {
 	case b.Suspended:
-		o.add(warning, b.Name, "the EtcdBackup is suspended; "+message, "set spec.suspend to false")
+		o.addFinding(warning, b.Name, "the EtcdBackup is suspended; "+message, "set spec.suspend to false")
 	case delay > criticalBackupDelays*tolerance:
-		o.add(critical, b.Name, message, remedy)
+		o.addFinding(critical, b.Name, message, remedy)
 	case delay > tolerance:
-		o.add(warning, b.Name, message, remedy)
+		o.addFinding(warning, b.Name, message, remedy)
 	case b.BackedUpUntil.IsZero():
-		o.missing(b.Name + " has yet to store its first snapshot")
+		o.addMissingData(b.Name + " has yet to store its first snapshot")
 	case d.Now.Sub(b.SnapshotDue) > tolerance:
-		o.add(warning, b.Name, "deltas are current, but the scheduled snapshot is "+
+		o.addFinding(warning, b.Name, "deltas are current, but the scheduled snapshot is "+
 			formatDuration(d.Now.Sub(b.SnapshotDue))+" overdue, so a restore takes longer", remedy)
 	}
 }

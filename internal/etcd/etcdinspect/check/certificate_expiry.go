@@ -12,7 +12,7 @@ const (
 
 func checkCertificateExpiry(d *Data, o *outcome) {
 	for _, cause := range d.CertificateErrors {
-		o.missing(cause)
+		o.addMissingData(cause)
 	}
 	if len(d.Certificates) == 0 {
 		o.notApplicable, o.summary = true, "the cluster does not use TLS"
@@ -35,10 +35,10 @@ func checkCertificate(d *Data, o *outcome, c Certificate) {
 		"renew the certificate, and update the Secret in spec.imported.secretRef if it is there")
 	switch left := c.NotAfter.Sub(d.Now); {
 	case left <= 0:
-		o.add(critical, c.Name, "the certificate expired "+formatDuration(-left)+" ago", remedy)
+		o.addFinding(critical, c.Name, "the certificate expired "+formatDuration(-left)+" ago", remedy)
 	case left < criticalAt:
-		o.add(critical, c.Name, "the certificate expires in "+formatDuration(left), remedy)
+		o.addFinding(critical, c.Name, "the certificate expires in "+formatDuration(left), remedy)
 	case left < warningAt:
-		o.add(warning, c.Name, "the certificate expires in "+formatDuration(left), remedy)
+		o.addFinding(warning, c.Name, "the certificate expires in "+formatDuration(left), remedy)
 	}
 }

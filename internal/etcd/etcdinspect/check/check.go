@@ -158,27 +158,27 @@ func bySeverity(a, b v1alpha1.EtcdFinding) int { return CompareSeverity(b.Severi
 type outcome struct {
 	findings []v1alpha1.EtcdFinding
 	// missingData describes the data that could not be collected. A check with missing data never passes.
-	gaps          []string
+	missingData   []string
 	summary       string
 	notApplicable bool
 }
 
-func (o *outcome) add(severity, subject, message, remedy string) {
+func (o *outcome) addFinding(severity, subject, message, remedy string) {
 	o.findings = append(o.findings, v1alpha1.EtcdFinding{
 		Severity: severity, Subject: clean(subject), Message: clean(message), Remedy: clean(remedy),
 	})
 }
 
 // addMissingData records why some data could not be collected. It ignores an empty cause.
-func (o *outcome) missing(cause string) {
-	if cause != "" && !slices.Contains(o.gaps, cause) {
-		o.gaps = append(o.gaps, cause)
+func (o *outcome) addMissingData(cause string) {
+	if cause != "" && !slices.Contains(o.missingData, cause) {
+		o.missingData = append(o.missingData, cause)
 	}
 }
 
 func (o *outcome) severity() string {
 	severity := v1alpha1.SeverityNone
-	if len(o.gaps) > 0 {
+	if len(o.missingData) > 0 {
 		severity = v1alpha1.SeverityUnknown
 	}
 	for _, f := range o.findings {
@@ -191,7 +191,7 @@ func (o *outcome) result() string {
 	switch {
 	case CompareSeverity(o.severity(), warning) >= 0:
 		return v1alpha1.CheckFailed
-	case len(o.gaps) > 0:
+	case len(o.missingData) > 0:
 		return v1alpha1.CheckUnknown
 	case o.notApplicable:
 		return v1alpha1.CheckNotApplicable
@@ -204,8 +204,8 @@ func (o *outcome) message() string {
 	if len(o.findings) > 0 {
 		parts = append(parts, render.Count(len(o.findings), "finding"))
 	}
-	if len(o.gaps) > 0 {
-		parts = append(parts, "not checked: "+strings.Join(o.gaps, "; "))
+	if len(o.missingData) > 0 {
+		parts = append(parts, "not checked: "+strings.Join(o.missingData, "; "))
 	}
 	return clean(cmp.Or(strings.Join(parts, "; "), o.summary))
 }

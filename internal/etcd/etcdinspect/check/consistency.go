@@ -9,12 +9,12 @@ import (
 
 func checkConsistency(d *Data, o *outcome) {
 	voters := slices.DeleteFunc(d.responding(o), func(m Member) bool { return m.Learner }) // Learners reject HashKV.
-	o.missing(d.MemberListError)
+	o.addMissingData(d.MemberListError)
 	if len(voters) < 2 {
 		o.notApplicable, o.summary = true, "a single voting member has nothing to be compared with"
 		return
 	}
-	o.missing(d.Hashes.Error)
+	o.addMissingData(d.Hashes.Error)
 	compareHashes(d, o)
 	if len(o.findings) == 0 {
 		compareRevisions(o, voters)
@@ -39,12 +39,12 @@ func compareHashes(d *Data, o *outcome) {
 	evidence := fmt.Sprintf("at revision %d, %s", d.Hashes.Revision, strings.Join(listed, ", "))
 	majority := len(names)/2 + 1
 	if slices.Max(slices.Collect(maps.Values(votes))) < majority {
-		o.add(critical, "", "the members have different data, and no majority agrees: "+evidence, undecidedRemedy)
+		o.addFinding(critical, "", "the members have different data, and no majority agrees: "+evidence, undecidedRemedy)
 		return
 	}
 	for _, name := range names {
 		if votes[d.Hashes.ByMember[name]] < majority {
-			o.add(critical, name, "the member's data differs from that of the majority: "+evidence,
+			o.addFinding(critical, name, "the member's data differs from that of the majority: "+evidence,
 				d.remedy("delete the member's PersistentVolumeClaim and pod, so that the operator replaces it",
 					"remove the member, delete its data directory and add it again"))
 		}
@@ -56,7 +56,7 @@ func compareRevisions(o *outcome, voters []Member) {
 	for i, a := range voters {
 		for _, b := range voters[i+1:] {
 			if a.Idle && b.Idle && a.ClusterID == b.ClusterID && a.AppliedIndex == b.AppliedIndex && a.Revision != b.Revision {
-				o.add(critical, "", fmt.Sprintf("the members have different data: at applied index %d, %s has revision %d "+
+				o.addFinding(critical, "", fmt.Sprintf("the members have different data: at applied index %d, %s has revision %d "+
 					"and %s has revision %d", a.AppliedIndex, a.Name, a.Revision, b.Name, b.Revision), undecidedRemedy)
 				return
 			}

@@ -25,8 +25,8 @@ func IsEvents(resource string) bool {
 }
 
 func checkEventFlood(d *Data, o *outcome) {
-	o.missing(d.Keyspace.Error)
-	o.missing(d.Writes.Error)
+	o.addMissingData(d.Keyspace.Error)
+	o.addMissingData(d.Writes.Error)
 	var stored Usage
 	var rate float64
 	for _, name := range d.resourceNames() {
@@ -36,13 +36,13 @@ func checkEventFlood(d *Data, o *outcome) {
 		}
 	}
 	if stored.Keys >= cmp.Or(d.Thresholds.Events, defaultEvents) {
-		o.add(warning, "stored Events", render.Count(stored.Keys, "Event")+" take "+FormatBytes(stored.Bytes), eventRemedy)
+		o.addFinding(warning, "stored Events", render.Count(stored.Keys, "Event")+" take "+FormatBytes(stored.Bytes), eventRemedy)
 	}
 	if rate >= float64(cmp.Or(d.Thresholds.EventsPerSecond, defaultEventsPerSecond)) {
-		o.add(warning, "Event writes", fmt.Sprintf("%.0f Events are written per second", rate), eventRemedy)
+		o.addFinding(warning, "Event writes", fmt.Sprintf("%.0f Events are written per second", rate), eventRemedy)
 	}
 	if count := d.Keyspace.NoisiestObjectEvents; count >= maxEventsPerObject {
-		o.add(warning, d.Keyspace.NoisiestObject, render.Count(count, "Event")+" are about this one object", eventRemedy)
+		o.addFinding(warning, d.Keyspace.NoisiestObject, render.Count(count, "Event")+" are about this one object", eventRemedy)
 	}
 	o.summary = fmt.Sprintf("%s, %.1f written per second", render.Count(stored.Keys, "Event"), rate)
 }

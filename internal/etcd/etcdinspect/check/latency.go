@@ -38,12 +38,12 @@ func checkLatency(d *Data, o *outcome) {
 		for _, l := range latencies {
 			series := m.Metrics.Histograms[l.metric]
 			if len(series) == 0 && l.metric != PeerRoundTripMetric { // A peer has no series until it is probed.
-				o.missing(m.Name + " does not export " + l.metric)
+				o.addMissingData(m.Name + " does not export " + l.metric)
 			}
 			for _, peer := range slices.Sorted(maps.Keys(series)) {
 				bound := p99LowerBound(series[peer], baseline.Histograms[l.metric][peer])
 				if name, current := d.peerSuffix(peer); current && bound >= l.warning {
-					o.add(latencySeverity(bound), m.Name+" "+l.name+name,
+					o.addFinding(latencySeverity(bound), m.Name+" "+l.name+name,
 						fmt.Sprintf("the 99th percentile of the %s latency is above %s %s", l.name, bound, period), l.remedy)
 				}
 			}

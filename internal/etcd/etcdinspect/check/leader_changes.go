@@ -22,7 +22,7 @@ func checkLeaderChanges(d *Data, o *outcome) {
 		}
 	}
 	if highest > maxLeaderChanges {
-		o.add(warning, "", message+"; writes stall during each election",
+		o.addFinding(warning, "", message+"; writes stall during each election",
 			"check the latency findings, CPU throttling, and restarts of the members")
 	}
 	o.summary = fmt.Sprintf("at most %d leader changes per hour", maxLeaderChanges)

@@ -9,14 +9,14 @@ import (
 // responding returns the members that reported their status, and records the others as missing data.
 func (d *Data) responding(o *outcome) (members []Member) {
 	if len(d.Members) == 0 {
-		o.missing("the cluster has no endpoints")
+		o.addMissingData("the cluster has no endpoints")
 	}
 	for _, m := range d.Members {
 		switch {
 		case m.Unlisted:
-			o.missing(m.Name + " is not in spec.imported.endpoints")
+			o.addMissingData(m.Name + " is not in spec.imported.endpoints")
 		case m.Error != "":
-			o.missing(m.Name + " is unreachable")
+			o.addMissingData(m.Name + " is unreachable")
 		default:
 			members = append(members, m)
 		}
@@ -28,7 +28,7 @@ func (d *Data) responding(o *outcome) (members []Member) {
 func (d *Data) scraped(o *outcome) []Member {
 	return slices.DeleteFunc(d.responding(o), func(m Member) bool {
 		if m.MetricsError != "" {
-			o.missing("cannot scrape " + m.Name + ": " + m.MetricsError)
+			o.addMissingData("cannot scrape " + m.Name + ": " + m.MetricsError)
 		}
 		return m.MetricsError != ""
 	})
@@ -38,7 +38,7 @@ func (d *Data) scraped(o *outcome) []Member {
 func (m *Member) value(o *outcome, name string) (float64, bool) {
 	value, ok := m.Metrics.Values[name]
 	if !ok {
-		o.missing(m.Name + " does not export " + name)
+		o.addMissingData(m.Name + " does not export " + name)
 	}
 	return value, ok
 }

@@ -18,7 +18,7 @@ func checkQuota(d *Data, o *outcome) {
 	for _, m := range d.responding(o) {
 		checkFragmentation(d, o, m)
 		if m.Quota == 0 { // Before etcd 3.6, only the metrics report the quota.
-			o.missing("the quota of " + m.Name + " is unknown: " + cmp.Or(m.MetricsError, "it does not export "+QuotaMetric))
+			o.addMissingData("the quota of " + m.Name + " is unknown: " + cmp.Or(m.MetricsError, "it does not export "+QuotaMetric))
 		}
 		if m.Quota > 0 { // A negative quota disables it.
 			highest = max(highest, m.DBSize*100/m.Quota)
@@ -43,13 +43,13 @@ func checkMemberQuota(d *Data, o *outcome, m Member) {
 	if m.DBSizeInUse*100/m.Quota < threshold {
 		remedy = defragmentRemedy(d)
 	}
-	o.add(severity, m.Name, fmt.Sprintf("the database has %s (%s in use), %d%% of its quota of %s; at 100%% writes fail",
+	o.addFinding(severity, m.Name, fmt.Sprintf("the database has %s (%s in use), %d%% of its quota of %s; at 100%% writes fail",
 		FormatBytes(m.DBSize), FormatBytes(m.DBSizeInUse), percent, FormatBytes(m.Quota)), remedy)
 }
 
 func checkFragmentation(d *Data, o *outcome, m Member) {
 	if unused := m.DBSize - m.DBSizeInUse; unused >= fragmentedBytes && unused*100 >= m.DBSize*fragmentedPercent {
-		o.add(info, m.Name+" fragmentation", fmt.Sprintf("%s of the database's %s are unused",
+		o.addFinding(info, m.Name+" fragmentation", fmt.Sprintf("%s of the database's %s are unused",
 			FormatBytes(unused), FormatBytes(m.DBSize)), defragmentRemedy(d))
 	}
 }

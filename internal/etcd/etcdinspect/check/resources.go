@@ -19,8 +19,8 @@ const (
 )
 
 func checkResources(d *Data, o *outcome) {
-	o.missing(d.Keyspace.Error)
-	o.missing(d.Writes.Error)
+	o.addMissingData(d.Keyspace.Error)
+	o.addMissingData(d.Writes.Error)
 	var total Usage
 	for _, name := range d.resourceNames() {
 		usage, rate := d.Keyspace.Resources[name], d.Writes.PerSecond[name]
@@ -29,12 +29,12 @@ func checkResources(d *Data, o *outcome) {
 			continue
 		}
 		if usage.Keys >= cmp.Or(d.Thresholds.KeysPerResource, defaultKeysPerResource) {
-			o.add(warning, name+" keys", fmt.Sprintf("%s take %s, which makes lists slow and expensive",
+			o.addFinding(warning, name+" keys", fmt.Sprintf("%s take %s, which makes lists slow and expensive",
 				render.Count(usage.Keys, "key"), FormatBytes(usage.Bytes)),
 				"delete the objects that are no longer needed, and limit their number with a ResourceQuota")
 		}
 		if rate >= float64(cmp.Or(d.Thresholds.WritesPerSecond, defaultWritesPerSecond)) {
-			o.add(warning, name+" writes", fmt.Sprintf("%.0f writes per second grow the history and load every watcher", rate),
+			o.addFinding(warning, name+" writes", fmt.Sprintf("%.0f writes per second grow the history and load every watcher", rate),
 				"find the client in the API server's audit log; often two controllers overwrite each other")
 		}
 	}

@@ -19,15 +19,15 @@ func checkSplit(d *Data, o *outcome) {
 		o.notApplicable, o.summary = true, "only the main etcd of a tenant can be split"
 		return
 	}
-	o.missing(d.Keyspace.Error)
-	o.missing(d.Writes.Error)
+	o.addMissingData(d.Keyspace.Error)
+	o.addMissingData(d.Writes.Error)
 	var bytes, writes float64
 	for _, name := range d.resourceNames() {
 		bytes, writes = bytes+float64(d.Keyspace.Resources[name].Bytes), writes+d.Writes.PerSecond[name]
 	}
 	for _, name := range d.resourceNames() {
 		if shares := d.dominance(name, bytes, writes); len(shares) > 0 && d.canSplit(name) {
-			o.add(info, name, fmt.Sprintf("%s account for %s", name, strings.Join(shares, " and ")), fmt.Sprintf(
+			o.addFinding(info, name, fmt.Sprintf("%s account for %s", name, strings.Join(shares, " and ")), fmt.Sprintf(
 				"give them an etcd of their own: metapilot -n %s etcd split %s %s", d.Cluster.Namespace, d.Cluster.Tenant, name))
 		}
 	}

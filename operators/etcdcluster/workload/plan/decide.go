@@ -20,7 +20,7 @@ const steadyInterval = 10 * time.Minute
 func Decide(o Observed, c Config) Plan {
 	var p Plan
 	if len(o.Conflicts) > 0 {
-		return p.reporting(problem{Reason: NameConflictReason, Message: fmt.Sprintf(
+		return p.withCondition(problem{Reason: NameConflictReason, Message: fmt.Sprintf(
 			"the cluster needs the names of objects that lack the label %s=%s: %s; "+
 				"give the EtcdCluster another name, or delete them if nothing uses them",
 			v1alpha1.EtcdClusterLabel, o.Cluster.Name, strings.Join(o.Conflicts, ", "))})
@@ -31,10 +31,10 @@ func Decide(o Observed, c Config) Plan {
 	}
 	p.Issue = missingCAs(o)
 	if isNew && o.StatefulSet == nil && len(p.Issue) > 0 {
-		return p.reporting(problem{Reason: ProgressingReason, Message: "creating the CAs"})
+		return p.withCondition(problem{Reason: ProgressingReason, Message: "creating the CAs"})
 	}
 	p.Issue = dueCertificates(o, !isNew && !o.Bootstrap)
-	return p.reporting(p.runWorkload(o, c, isNew))
+	return p.withCondition(p.runWorkload(o, c, isNew))
 }
 
 // runWorkload adds the result of etcdset.Decide to the plan. With an invalid spec, an existing StatefulSet keeps its
@@ -144,7 +144,7 @@ func awaitsRestore(o Observed) bool {
 	return o.Cluster.Spec.Managed.InitialData == v1alpha1.InitialDataRestore && o.Cluster.Status.Identity == nil
 }
 
-func (p Plan) reporting(found problem) Plan {
+func (p Plan) withCondition(found problem) Plan {
 	p.Condition, p.Recheck = found.Condition(), cmp.Or(found.Recheck(), steadyInterval)
 	return p
 }

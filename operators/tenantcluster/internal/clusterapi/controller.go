@@ -33,7 +33,7 @@ const (
 // Cluster API's objects are polled, because their CRDs need not exist.
 const (
 	activePeriod = 15 * time.Second
-	restPeriod   = 5 * time.Minute
+	steadyPeriod = 5 * time.Minute
 )
 
 var groupVersion = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1beta2"}
@@ -94,7 +94,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if condition.Status != metav1.ConditionTrue || upgradeWaits(tc) {
 		return reconcile.Result{RequeueAfter: activePeriod}, nil
 	}
-	return reconcile.Result{RequeueAfter: restPeriod}, nil
+	return reconcile.Result{RequeueAfter: steadyPeriod}, nil
 }
 
 // activeCluster returns nil if the Cluster is gone or paused, or does not name the tenant as its control plane. The

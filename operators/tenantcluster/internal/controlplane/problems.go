@@ -101,8 +101,8 @@ func (s State) readinessProblem(pod podstate.Pod) (podstate.Problem, bool) {
 
 // CreateFailure is why the workload of a component cannot create a pod.
 func (s State) CreateFailure(component string) CreateFailure {
-	if e, isEtcd := s.Etcd(component); isEtcd && e.Workload().Reason == v1alpha1.FailedCreateReason {
-		return CreateFailure{Message: e.Workload().Message, Since: e.Workload().LastTransitionTime.Time}
+	if e, isEtcd := s.Etcd(component); isEtcd && e.WorkloadCondition().Reason == v1alpha1.FailedCreateReason {
+		return CreateFailure{Message: e.WorkloadCondition().Message, Since: e.WorkloadCondition().LastTransitionTime.Time}
 	}
 	return s.Deployments[component].CreateFailure
 }

@@ -73,7 +73,7 @@ func (s State) HasAPIServer() bool {
 func (s State) MainEtcd() datastore.Etcd { return s.Etcds[0] }
 
 // Restoring reports whether the data of the main etcd is being replaced.
-func (s State) Restoring() bool { return s.MainEtcd().Serving().Lock != nil }
+func (s State) Restoring() bool { return s.MainEtcd().ServingStatus().Lock != nil }
 
 // Etcd returns false for a component that is not one of the tenant's etcds.
 func (s State) Etcd(component string) (datastore.Etcd, bool) {
@@ -265,7 +265,7 @@ func (s State) etcdWait(op disruption.Operation) string {
 		needed := slices.ContainsFunc(s.ActivePods(e.Name()), func(p podstate.Pod) bool {
 			return op == disruption.Rollout && p.Hash != e.Deployed.Hash || op == disruption.Resize && p.Unsized != ""
 		})
-		if wait := disruption.Of(s.Tenant, e.Own()).Wait(op); needed && wait != "" {
+		if wait := disruption.Of(s.Tenant, e.Own()).WaitMessage(op); needed && wait != "" {
 			return "; " + wait
 		}
 	}

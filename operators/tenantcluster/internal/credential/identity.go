@@ -183,7 +183,7 @@ func RestoredCopy(in Input) (Copy, bool) {
 }
 
 // CanDiscardRestored reports whether an EtcdRestore has handed over credentials that this plan leaves no need for.
-func RestoredIsSpent(in Input) bool {
+func CanDiscardRestored(in Input) bool {
 	_, exists := RestoredCopy(in)
 	return exists && Fault(in) == tenant.Fault{}
 }

@@ -249,7 +249,7 @@ func whyIssue(in Input, r Request) (why string, renewal bool) {
 }
 
 // SignersKnown reports whether the CAs and signing keys behind the given Secrets all have a digest.
-func Trusted(in Input, secrets []string) bool {
+func SignersKnown(in Input, secrets []string) bool {
 	return !slices.ContainsFunc(signersOf(in, secrets), func(name string) bool {
 		return slices.Contains(AuthorityNames(), name) && in.Credentials[name].Digest == ""
 	})

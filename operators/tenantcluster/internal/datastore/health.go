@@ -34,7 +34,7 @@ func (e Etcd) ServedBy() string {
 }
 
 // ServingStatus returns the status of the EtcdCluster that has the data: the migration target, if there is one.
-func (e Etcd) Serving() v1alpha1.EtcdClusterStatus {
+func (e Etcd) ServingStatus() v1alpha1.EtcdClusterStatus {
 	if e.MovedTo() == "" {
 		return e.Status()
 	}
@@ -51,7 +51,7 @@ func (e Etcd) AdmitsClients() bool {
 // hasQuorum reports whether a majority serves. It also trusts the EtcdCluster's probe, which is ahead of the kubelet's.
 func (e Etcd) hasQuorum() bool {
 	if e.MovedTo() != "" {
-		target := e.Serving()
+		target := e.ServingStatus()
 		healthy := slices.DeleteFunc(slices.Clone(target.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })
 		return !target.Hibernated && len(healthy) > len(target.Members)/2
 	}
@@ -67,8 +67,8 @@ func (e Etcd) AwaitsVerification() bool {
 }
 
 // DBSizeAndAlarm returns the largest database size in the cluster that has the data, and one of its alarms.
-func (e Etcd) Space() (size int64, alarm string) {
-	for _, m := range e.Serving().Members {
+func (e Etcd) DBSizeAndAlarm() (size int64, alarm string) {
+	for _, m := range e.ServingStatus().Members {
 		size, alarm = max(size, m.DBSizeBytes), cmp.Or(alarm, strings.Join(m.Alarms, ", "))
 	}
 	return size, alarm
@@ -86,7 +86,7 @@ func (e Etcd) Healthy(notReady string) metav1.Condition {
 			unhealthy = append(unhealthy, name)
 		}
 	}
-	_, alarm := e.Space()
+	_, alarm := e.DBSizeAndAlarm()
 	switch count := e.Summary().ReadyMembers; {
 	case len(e.Status().Members) == 0 || !slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.Running }):
 		return tenant.ConditionFalse(kind, "NotReady", notReady)
@@ -102,8 +102,8 @@ func (e Etcd) Healthy(notReady string) metav1.Condition {
 func (e Etcd) targetHealthy() metav1.Condition {
 	const kind = v1alpha1.EtcdClusterHealthyCondition
 	prefix := "EtcdCluster " + e.MovedTo() + ", which has the tenant's data"
-	members := tenant.FindCondition(e.Serving().Conditions, v1alpha1.MembersHealthyCondition)
-	switch _, alarm := e.Space(); {
+	members := tenant.FindCondition(e.ServingStatus().Conditions, v1alpha1.MembersHealthyCondition)
+	switch _, alarm := e.DBSizeAndAlarm(); {
 	case members == nil:
 		return tenant.ConditionFalse(kind, "NotReady", prefix+", reports no members")
 	case members.Status != metav1.ConditionTrue:
@@ -136,14 +136,14 @@ func (e Etcd) ClusterFault() tenant.Fault {
 
 // DataLoss explains why an initialized etcd does not have its data.
 func (e Etcd) DataLoss() tenant.Fault {
-	if e.Serving().Lock != nil || !e.Initialized() {
+	if e.ServingStatus().Lock != nil || !e.Initialized() {
 		return tenant.Fault{}
 	}
 	if e.MovedTo() != "" {
 		return e.targetFault()
 	}
 	restore := tenant.RestoreCommand(e.Tenant, e.ClusterName())
-	switch stalled, workload := e.ClusterFault(), e.Workload(); {
+	switch stalled, workload := e.ClusterFault(), e.WorkloadCondition(); {
 	case stalled.Reason == v1alpha1.DataLostReason:
 		return stalled
 	case workload.Reason != v1alpha1.DataLostReason && workload.Reason != v1alpha1.WaitingForRestoreReason:

@@ -33,7 +33,7 @@ func (e Etcd) Spec() etcdset.Spec {
 
 // ClusterToWrite returns the EtcdCluster with spec.tenant.workloadDigest set to digest; nil if no write is needed. A new
 // EtcdCluster has no owner reference, or it would be garbage-collected after a restore with new UIDs.
-func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
+func (e Etcd) ClusterToWrite(digest string) *v1alpha1.EtcdCluster {
 	c := e.Own().DeepCopy()
 	switch {
 	case e.Cluster == nil:
@@ -49,14 +49,14 @@ func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
 }
 
 // WorkloadCondition returns the EtcdCluster's condition WorkloadReady, or the zero value.
-func (e Etcd) Workload() metav1.Condition {
+func (e Etcd) WorkloadCondition() metav1.Condition {
 	return *cmp.Or(tenant.FindCondition(e.Status().Conditions, v1alpha1.WorkloadReadyCondition), &metav1.Condition{})
 }
 
 // WorkloadConditionFor returns WorkloadReady if it refers to the given Spec, and the zero value if it is outdated.
-func (e Etcd) Outcome(s etcdset.Spec) metav1.Condition {
+func (e Etcd) WorkloadConditionFor(s etcdset.Spec) metav1.Condition {
 	_, digest := s.ConfigMap()
-	if own, c := e.Own(), e.Workload(); own != nil && own.Spec.Tenant.WorkloadDigest == digest && c.ObservedGeneration == own.Generation {
+	if own, c := e.Own(), e.WorkloadCondition(); own != nil && own.Spec.Tenant.WorkloadDigest == digest && c.ObservedGeneration == own.Generation {
 		return c
 	}
 	return metav1.Condition{}
@@ -65,13 +65,13 @@ func (e Etcd) Outcome(s etcdset.Spec) metav1.Condition {
 // TemplatePending reports whether the Spec has a template that is yet to be deployed.
 func (e Etcd) TemplatePending(s etcdset.Spec) bool {
 	return s.Template != nil && e.Deployed.Hash != "" && s.Template.Annotations[etcdset.HashAnnotation] != e.Deployed.Hash &&
-		e.Outcome(s).Reason != v1alpha1.EtcdRolledBackReason
+		e.WorkloadConditionFor(s).Reason != v1alpha1.EtcdRolledBackReason
 }
 
 // WorkloadFault returns why the EtcdCluster cannot apply a Spec. Members that do not start are left to
 // controlplane.State.StartFault, like the pods of other components.
 func (e Etcd) WorkloadFault(s etcdset.Spec, preflights []podstate.Pod, now time.Time) tenant.Fault {
-	switch c := e.Outcome(s); c.Reason {
+	switch c := e.WorkloadConditionFor(s); c.Reason {
 	case v1alpha1.PreflightFailedReason:
 		if pod, found := tenant.Find(preflights, func(p podstate.Pod) bool { return p.LastExit.Code == 0 }); found {
 			if p, failing := podstate.ProblemOf(pod, tenant.Etcd); failing && p.NeedsUser(now) {

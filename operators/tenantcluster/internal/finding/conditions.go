@@ -68,7 +68,7 @@ func (in Input) EtcdConditions(all []datastore.Etcd) (healthy, available metav1.
 // Available is the condition Available, as far as it depends on the API servers and on one etcd.
 func (in Input) Available(e datastore.Etcd) metav1.Condition {
 	failing := !in.Probed || in.CanaryFault != ""
-	lock, lost := e.Serving().Lock, e.DataLoss()
+	lock, lost := e.ServingStatus().Lock, e.DataLoss()
 	switch {
 	case lock != nil:
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, v1alpha1.EtcdRestoringReason,
@@ -220,7 +220,7 @@ func (in Input) describeBlockedLeases() string {
 
 // RestartForRoles returns the API server restart that restores missing default RBAC; the zero value if none is due.
 func (in Input) RestartForRoles() Restart {
-	etcdServes := tenant.IsTrue(in.MainEtcd().Serving().Conditions, v1alpha1.ReadyCondition) && in.MainEtcd().DataLoss().Reason == ""
+	etcdServes := tenant.IsTrue(in.MainEtcd().ServingStatus().Conditions, v1alpha1.ReadyCondition) && in.MainEtcd().DataLoss().Reason == ""
 	// Restart only once the condition is stored: restartDidNotHelp compares its transition time with the restart's.
 	reported := tenant.IsFalse(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	if !in.lacksPermissions() || !reported || !etcdServes || in.ShouldSleep() || in.restartDidNotHelp() {

@@ -46,7 +46,7 @@ type Steps struct {
 
 // KeepsTemplate reports whether template changes wait until the tenant has woken, so that they roll out with a preflight
 // and with old pods to fall back on. A waking component that cannot start gets its new template at once.
-func (in Input) Holds(component string) bool {
+func (in Input) KeepsTemplate(component string) bool {
 	deployed := in.HasDeployment(component)
 	if e, isEtcd := in.Etcd(component); isEtcd {
 		deployed = e.Deployed.Spec != nil
@@ -193,7 +193,7 @@ func (in Input) wakeStatus(s *v1alpha1.TenantClusterStatus, desired []metav1.Con
 	waking := in.inPhase(v1alpha1.PhaseWaking)
 	started := !slices.ContainsFunc(tenant.Stateless, func(component string) bool { return in.Deployments[component].Replicas == 0 })
 	if started && (tenant.Serving(desired) || in.Now.Sub(waking.Since.Time) >= wakeTimeout) {
-		kept := slices.ContainsFunc(tenant.Components, in.Holds) // A kept template may differ from the spec.
+		kept := slices.ContainsFunc(tenant.Components, in.KeepsTemplate) // A kept template may differ from the spec.
 		if tenant.Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && kept {
 			*tenant.FindCondition(desired, v1alpha1.RollingOutCondition) = tenant.ConditionTrue(v1alpha1.RollingOutCondition,
 				"RollingOut", "checking for changes that were made during the hibernation")

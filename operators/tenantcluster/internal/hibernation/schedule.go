@@ -88,7 +88,7 @@ type Schedule struct {
 	// changed is true if a window has opened or closed since the status was stored.
 	changed bool
 	// byScheduleOnly is true if the tenant hibernates because of the schedule, and not because of spec.hibernate.
-	onlyCause bool
+	byScheduleOnly bool
 	// idle is true if the tenant was found idle, and has not been woken since.
 	idle bool
 }
@@ -105,8 +105,8 @@ func ApplySchedule(t v1alpha1.TenantCluster, now time.Time) (_ *v1alpha1.TenantC
 	wasActive := t.Status.HibernationSchedule.IsActive()
 	s.changed = wasActive != s.status.IsActive()
 	missedWindow := s.changed && t.Status.Hibernation == nil // The window closed before the hibernation could begin.
-	s.onlyCause = wasActive && !missedWindow && !t.Spec.Hibernate
-	t.Spec.Hibernate, t.Status.HibernationSchedule = t.Spec.Hibernate || s.onlyCause, nil
+	s.byScheduleOnly = wasActive && !missedWindow && !t.Spec.Hibernate
+	t.Spec.Hibernate, t.Status.HibernationSchedule = t.Spec.Hibernate || s.byScheduleOnly, nil
 	return &t, s
 }
 
@@ -114,10 +114,10 @@ func (s Schedule) wakeHint() string {
 	switch {
 	case s.idle:
 		return "it was idle for spec.hibernationSchedule.idleAfter, and metapilot wake starts it"
-	case s.onlyCause && s.status.IsActive():
+	case s.byScheduleOnly && s.status.IsActive():
 		return "spec.hibernationSchedule wakes the tenant at " + s.status.NextTransitionTime.UTC().Format(time.RFC3339) +
 			", and metapilot wake does so now"
-	case s.onlyCause:
+	case s.byScheduleOnly:
 		return "the tenant is about to wake"
 	}
 	return "unset spec.hibernate to wake the tenant"

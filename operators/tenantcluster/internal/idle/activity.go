@@ -84,7 +84,7 @@ func Read(ctx context.Context, servers []kubernetes.Interface) (Activity, error)
 }
 
 // DeleteFlowSchema removes the FlowSchema that Read has created in the tenant.
-func Forget(ctx context.Context, server kubernetes.Interface) error {
+func DeleteFlowSchema(ctx context.Context, server kubernetes.Interface) error {
 	return client.IgnoreNotFound(server.FlowcontrolV1().FlowSchemas().Delete(ctx, flowSchema, metav1.DeleteOptions{}))
 }
 

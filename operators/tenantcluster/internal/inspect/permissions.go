@@ -120,7 +120,7 @@ func (t Tenant) deniedComponents(ctx context.Context) (components []string) {
 
 // deniedDefaults reviews the default permissions if they may have changed.
 func (t Tenant) deniedDefaults(ctx context.Context) []Permission {
-	if t.Reviews != nil && !t.Reviews.reviewDue(ctx, t.Metadata) {
+	if t.Reviews != nil && !t.Reviews.refreshAndCheckDue(ctx, t.Metadata) {
 		return nil
 	}
 	denied, complete := t.denied(ctx, defaultPermissions())

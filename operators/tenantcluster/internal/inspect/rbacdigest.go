@@ -25,7 +25,7 @@ type ReviewHistory struct {
 func (h *ReviewHistory) Expire() { h.cleanReviews = min(h.cleanReviews, cleanReviewsNeeded-1) }
 
 // refreshAndCheckDue resets the history if a default role or binding has changed, and reports whether a review is due.
-func (h *ReviewHistory) reviewDue(ctx context.Context, api metadata.Interface) bool {
+func (h *ReviewHistory) refreshAndCheckDue(ctx context.Context, api metadata.Interface) bool {
 	if digest, err := rbacDigest(ctx, api); err != nil || digest != h.digest {
 		*h = ReviewHistory{digest: digest}
 	}

@@ -142,7 +142,7 @@ func (in Input) withDeployedSidecars(component string) (_ Input, last Revision) 
 	}
 	if component == tenant.APIServer && expose.HasTunnel(in.Tenant) && in.Tenant.Spec.Workers.Konnectivity.ServerImage == "" {
 		deployed := in.DeployedTunnelImage
-		if image, err := in.tunnelImage(); err == nil && podspec.OtherVersion(deployed, image) {
+		if image, err := in.tunnelImage(); err == nil && podspec.DifferOnlyInVersion(deployed, image) {
 			in.Config.tunnelImage, last = deployed, LatestRevision
 		}
 	}
@@ -197,8 +197,8 @@ func (in Input) hashTemplate(t corev1.PodTemplateSpec, secrets []string) string 
 }
 
 // SignersKnown reports whether all CAs and keys of a component are known. Its template's hash depends on them.
-func (in Input) IsTrusted(component string) bool {
-	return credential.Trusted(in.Keys, podSettingsOf[tenant.KindOf(component)].secrets)
+func (in Input) SignersKnown(component string) bool {
+	return credential.SignersKnown(in.Keys, podSettingsOf[tenant.KindOf(component)].secrets)
 }
 
 // Version returns the version that a component is to run. The controller manager and the scheduler must not be newer

@@ -59,8 +59,8 @@ func (in Input) DesiredTemplate(component string) (*corev1.PodTemplateSpec, tena
 
 func (in Input) isHeld(component string) bool {
 	kind := tenant.KindOf(component)
-	return in.Hibernation.Queued || in.Hibernation.Holds(component) || in.Hibernation.KeepsStopped(component) ||
-		!in.IsTrusted(component) || rotation.AwaitsKeys(in.Keys, kind, in.HasAPIServer()) || in.awaitsCertificates(kind) ||
+	return in.Hibernation.Queued || in.Hibernation.KeepsTemplate(component) || in.Hibernation.KeepsStopped(component) ||
+		!in.SignersKnown(component) || rotation.AwaitsKeys(in.Keys, kind, in.HasAPIServer()) || in.awaitsCertificates(kind) ||
 		in.AwaitsPolicies && in.DeployedHash(kind) == "" || in.AwaitsUpgrade(kind) || in.awaitsAPIServers(component)
 }
 
@@ -111,7 +111,7 @@ func (in Input) planDeployment(steps *Steps, component string) tenant.Fault {
 	switch {
 	case pods != nil:
 		steps.Objects = append(steps.Objects, in.deployment(component, *pods, replicas))
-	case in.isAwake() && in.IsTrusted(component): // Without its credentials, no new pod could start.
+	case in.isAwake() && in.SignersKnown(component): // Without its credentials, no new pod could start.
 		steps.Scale = in.Scale(steps.Scale, component, replicas)
 	}
 	return invalid
@@ -163,7 +163,7 @@ func (in Input) planExtraWorkloads(steps *Steps) {
 func (in Input) extraIsHeld(spec v1alpha1.ExtraComponent) bool {
 	t, keys := in.Tenant, in.Keys
 	invalid := cmp.Or(in.ExtraFault(spec), render.PlacementFault(t), metadata.Check(t), netpol.Check(t.Spec.NetworkPolicy))
-	return invalid != tenant.Fault{} || in.AwaitsPolicies || !credential.Trusted(keys, []string{credential.CA}) ||
+	return invalid != tenant.Fault{} || in.AwaitsPolicies || !credential.SignersKnown(keys, []string{credential.CA}) ||
 		rotation.AwaitsKeys(keys, auxiliary.Extra(spec).Name, true)
 }
 

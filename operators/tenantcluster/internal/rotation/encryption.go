@@ -100,7 +100,7 @@ func (s *Steps) advanceEncryption(in Input) {
 	case pluginWithdrawn(in, r):
 		r.ID = "" // The key has not changed, so a request is still open.
 		s.Keyring.Encryption.Next, s.Keyring.Rotations[name] = e.Current, r.Enter(v1alpha1.RotationSwitching, in.Now)
-	case r.Running() && waitsFor(in, name) == "":
+	case r.Running() && phaseBlocker(in, name) == "":
 		s.nextEncryptionPhase(in, r)
 	case !r.Running() && encryptionChanges(in) && (!in.HasAPIServer || cannotStartEncryption(in) == ""):
 		s.startEncryption(in, r)

@@ -30,7 +30,7 @@ func cannotStartRotation(in Input) string {
 }
 
 // phaseBlocker returns why a running rotation cannot enter its next phase; "" if it can.
-func waitsFor(in Input, name v1alpha1.Credential) string {
+func phaseBlocker(in Input, name v1alpha1.Credential) string {
 	r := credential.KeyringOf(in.Keys).Rotation(name)
 	phaseWait := ""
 	switch {

@@ -107,7 +107,7 @@ func Advance(in Input) Steps {
 func (s *Steps) advanceSigner(in Input, name v1alpha1.Credential) {
 	r := s.Keyring.Rotation(name)
 	switch {
-	case r.Running() && waitsFor(in, name) == "":
+	case r.Running() && phaseBlocker(in, name) == "":
 		r = nextSignerPhase(r, name, in.Now)
 	case r.Running() || !isRequested(in, name):
 		return

@@ -39,7 +39,7 @@ func statusOfRotation(in Input, name v1alpha1.Credential) v1alpha1.RotationStatu
 	}
 	switch {
 	case r.Running():
-		s.Message = cmp.Or(waitsFor(in, name), "entering the next phase")
+		s.Message = cmp.Or(phaseBlocker(in, name), "entering the next phase")
 	case isEncryption && encryptionChanges(in):
 		pending.Message = cmp.Or(cannotStartEncryption(in), pending.Message)
 		return pending

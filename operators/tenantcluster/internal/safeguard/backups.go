@@ -18,7 +18,7 @@ func clusterOfBackup(o client.Object) []string {
 }
 
 // fieldNeedingBackup names a field of the spec that cannot work without a backup, if there is one.
-func backupDependent(tc *v1alpha1.TenantCluster) string {
+func fieldNeedingBackup(tc *v1alpha1.TenantCluster) string {
 	switch {
 	case tc.Spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete:
 		return "spec.deletionPolicy"
@@ -30,9 +30,9 @@ func backupDependent(tc *v1alpha1.TenantCluster) string {
 
 // checkBackups sets BackupConfigured. It finds missing and suspended EtcdBackups; a failing one has its own status.
 func (c *check) checkBackups(ctx context.Context) error {
-	field := backupDependent(c.tenant)
+	field := fieldNeedingBackup(c.tenant)
 	if field == "" {
-		c.remove(v1alpha1.BackupConfiguredCondition)
+		c.removeCondition(v1alpha1.BackupConfiguredCondition)
 		return nil
 	}
 	for i, cluster := range servingClusters(c.tenant) {
@@ -43,12 +43,12 @@ func (c *check) checkBackups(ctx context.Context) error {
 			return fmt.Errorf("listing EtcdBackups: %w", err)
 		}
 		if reason, gap := backupGap(backups.Items, i == 0 && c.tenant.Spec.Encryption != nil); reason != "" {
-			c.set(tenant.ConditionFalse(v1alpha1.BackupConfiguredCondition, reason,
+			c.setCondition(tenant.ConditionFalse(v1alpha1.BackupConfiguredCondition, reason,
 				fmt.Sprintf("%s relies on a backup of EtcdCluster %s, but %s", field, cluster, gap)))
 			return nil
 		}
 	}
-	c.set(tenant.ConditionTrue(v1alpha1.BackupConfiguredCondition, "Configured", "each etcd of the tenant has an active EtcdBackup"))
+	c.setCondition(tenant.ConditionTrue(v1alpha1.BackupConfiguredCondition, "Configured", "each etcd of the tenant has an active EtcdBackup"))
 	return nil
 }
 

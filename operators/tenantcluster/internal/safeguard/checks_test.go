@@ -23,7 +23,7 @@ func memberPod() *corev1.Pod {
 func TestPlainTenantIsNeitherWrittenNorPolled(t *testing.T) {
 	f := newFixture(t, v1alpha1.TenantClusterSpec{}, memberPod())
 	before := f.tenant().ResourceVersion
-	if wait, err := f.pass(t.Context(), key); wait != 0 || err != nil || f.tenant().ResourceVersion != before {
+	if wait, err := f.checkTenant(t.Context(), key); wait != 0 || err != nil || f.tenant().ResourceVersion != before {
 		t.Errorf("got %s, %v and the status %+v", wait, err, f.tenant().Status)
 	}
 }
@@ -68,19 +68,19 @@ func TestNetworkPolicyEnforcementNeedsEvidence(t *testing.T) {
 	for _, policy := range policies {
 		f.must(f.Client.Create(t.Context(), policy.(client.Object)))
 	}
-	f.expect(confirmations, condition, "absent") // An unreachable pod proves nothing.
+	f.expect(failureThreshold, condition, "absent") // An unreachable pod proves nothing.
 
 	member, err := net.Listen("tcp", "127.0.0.1:0")
 	f.must(err)
 	defer member.Close()
 	f.routes[allowed], f.routes[denied] = member.Addr().String(), member.Addr().String()
-	f.expect(confirmations-1, condition, "absent")
+	f.expect(failureThreshold-1, condition, "absent")
 	f.expect(1, condition, "False NotEnforced")
 	delete(f.routes, denied)
 	f.clock.SetTime(f.clock.Now().Add(unenforcedPeriod))
 	f.expect(2, condition, "True Enforced")
 	f.routes[denied] = member.Addr().String()
-	f.expect(confirmations, condition, "True Enforced")
+	f.expect(failureThreshold, condition, "True Enforced")
 	f.clock.SetTime(f.clock.Now().Add(enforcedPeriod))
-	f.expect(confirmations, condition, "False NotEnforced")
+	f.expect(failureThreshold, condition, "False NotEnforced")
 }

@@ -34,11 +34,11 @@ import (
 )
 
 const (
-	restPeriod = 30 * time.Second
+	steadyStatePeriod = 30 * time.Second
 	// A failure is reported after failureThreshold probes in a row, confirmPeriod apart. One is not enough: behind a load
 	// balancer, a single lost API server fails every other connection.
-	confirmPeriod = 2 * time.Second
-	confirmations = 6
+	confirmPeriod    = 2 * time.Second
+	failureThreshold = 6
 )
 
 // Reconciler writes the conditions in conditionTypes.
@@ -61,7 +61,7 @@ type probeState struct {
 	cleanSweeps int
 }
 
-func isUnconfirmed(failures int) bool { return failures > 0 && failures < confirmations }
+func isUnconfirmed(failures int) bool { return failures > 0 && failures < failureThreshold }
 
 // SetupWithManager registers the controller. tenantOf maps a pod to its TenantCluster.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager, workers int, tenantOf handler.MapFunc) error {
@@ -88,14 +88,14 @@ func isAvailable(tc *v1alpha1.TenantCluster) bool {
 
 func (r *Reconciler) forget(key client.ObjectKey) {
 	r.states.Delete(key)
-	exported.Forget(key)
+	tenantGauges.Forget(key)
 }
 
 // Reconcile checks one tenant.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
-		wait, err := r.pass(ctx, request.NamespacedName)
-		return wait, wait == restPeriod, err
+		wait, err := r.checkTenant(ctx, request.NamespacedName)
+		return wait, wait == steadyStatePeriod, err
 	})
 }
 
@@ -111,7 +111,7 @@ type check struct {
 }
 
 // checkTenant runs all checks of a tenant, and returns the requeue interval; 0 if no polling is needed.
-func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
+func (r *Reconciler) checkTenant(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := r.Client.Get(ctx, key, tc, client.UnsafeDisableDeepCopy); err != nil || !isRunning(tc) {
 		r.forget(key)
@@ -125,7 +125,7 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (time.Durat
 	c.checkNodes()
 	err = errors.Join(c.checkBackups(ctx), c.checkNetworkPolicy(ctx), c.checkEndpoint(ctx))
 	c.protectWorkers(ctx)
-	return c.nextPass(), errors.Join(err, c.report(ctx))
+	return c.requeueAfter(), errors.Join(err, c.report(ctx))
 }
 
 func (r *Reconciler) stateOf(tc *v1alpha1.TenantCluster) *probeState {
@@ -138,13 +138,13 @@ func (r *Reconciler) stateOf(tc *v1alpha1.TenantCluster) *probeState {
 	return state
 }
 
-func (c *check) nextPass() time.Duration {
+func (c *check) requeueAfter() time.Duration {
 	switch {
 	case isUnconfirmed(c.endpointFailures) || isUnconfirmed(c.policyFailures):
 		return confirmPeriod
-	case probesEndpoint(c.tenant) || c.tenant.Spec.NetworkPolicy != nil || backupDependent(c.tenant) != "" ||
-		slices.ContainsFunc(conditionTypes, func(t string) bool { return c.find(t) != nil }):
-		return restPeriod
+	case probesEndpoint(c.tenant) || c.tenant.Spec.NetworkPolicy != nil || fieldNeedingBackup(c.tenant) != "" ||
+		slices.ContainsFunc(conditionTypes, func(t string) bool { return c.findCondition(t) != nil }):
+		return steadyStatePeriod
 	}
 	return 0
 }

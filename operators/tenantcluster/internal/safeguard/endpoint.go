@@ -33,7 +33,7 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 	failures := c.endpointFailures
 	c.endpointFailures = 0
 	if !probesEndpoint(c.tenant) {
-		c.remove(v1alpha1.EndpointReachableCondition)
+		c.removeCondition(v1alpha1.EndpointReachableCondition)
 		return nil
 	}
 	if !isAvailable(c.tenant) {
@@ -47,18 +47,18 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 	failure := c.handshake(ctx, endpoint, roots)
 	switch {
 	case failure == nil:
-		return c.reportAnswer(ctx)
+		return c.setReachable(ctx)
 	case c.handshake(ctx, tenant.ServiceEndpoint(c.tenant), roots) == nil: // Otherwise the endpoint is not the cause.
 		c.endpointFailures = failures + 1
-		if c.endpointFailures >= confirmations {
-			c.set(c.unreachable(failure))
+		if c.endpointFailures >= failureThreshold {
+			c.setCondition(c.unreachable(failure))
 		}
 	}
 	return nil
 }
 
 // setReachable sets EndpointReachable to True, or to Unknown if the handshake bypassed an outside client's path.
-func (c *check) reportAnswer(ctx context.Context) error {
+func (c *check) setReachable(ctx context.Context) error {
 	service, key := &corev1.Service{}, client.ObjectKey{Namespace: c.tenant.Status.Namespace, Name: tenant.APIServer}
 	if err := c.Client.Get(ctx, key, service); client.IgnoreNotFound(err) != nil {
 		return err
@@ -69,7 +69,7 @@ func (c *check) reportAnswer(ctx context.Context) error {
 		condition.Status, condition.Reason = metav1.ConditionUnknown, "ReachableFromInside"
 		condition.Message += ", but " + why + "; monitor the endpoint from outside the meta cluster"
 	}
-	c.set(condition)
+	c.setCondition(condition)
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (c *check) unreachable(failure error) metav1.Condition {
 	message := fmt.Sprintf("the API servers work, but not at the endpoint %s: %s; check its DNS name, load balancer or route, and firewall",
 		c.tenant.Spec.ControlPlaneEndpoint.HostPort(), describeFailure(failure))
 	reason := v1alpha1.EndpointUnreachableReason
-	if last := c.find(conditionType); last == nil || last.Reason == v1alpha1.EndpointNeverReachedReason {
+	if last := c.findCondition(conditionType); last == nil || last.Reason == v1alpha1.EndpointNeverReachedReason {
 		reason = v1alpha1.EndpointNeverReachedReason
 	}
 	return tenant.ConditionFalse(conditionType, reason, message+"; if the meta cluster cannot reach it by design, set spec.expose.skipProbe")

@@ -138,10 +138,10 @@ func TestEndpointOutage(t *testing.T) {
 	awaitCondition(reachable, "True")
 
 	clear(e.routes)
-	e.expect(confirmations, reachable, "True") // The API servers are down, which is not the endpoint's fault.
+	e.expect(failureThreshold, reachable, "True") // The API servers are down, which is not the endpoint's fault.
 	e.routes[service] = api
 	e.await("the node is tainted", e.evicts)
-	e.expect(confirmations-1, reachable, "True")
+	e.expect(failureThreshold-1, reachable, "True")
 	awaitCondition(paused, "True")
 	e.expect(0, reachable, "False EndpointUnreachable")
 	e.await("the policy is in force", func() bool { return apierrors.IsInvalid(e.tryTaint(corev1.TaintNodeUnreachable, time.Now())) })

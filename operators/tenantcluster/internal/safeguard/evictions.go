@@ -39,24 +39,24 @@ const (
 // so a node that has really failed is emptied afterwards.
 func (c *check) protectWorkers(ctx context.Context) {
 	const conditionType = v1alpha1.EvictionsPausedCondition
-	switch endpoint := c.find(v1alpha1.EndpointReachableCondition); {
+	switch endpoint := c.findCondition(v1alpha1.EndpointReachableCondition); {
 	case !isAvailable(c.tenant): // The tenant's API cannot be used now.
 	case endpoint != nil && endpoint.Reason == v1alpha1.EndpointUnreachableReason:
 		if err := c.inTenant(ctx, c.pauseEvictions); err != nil {
-			c.set(tenant.ConditionFalse(conditionType, "PauseFailed", fmt.Sprintf("the tenant may evict pods from nodes that cannot "+
+			c.setCondition(tenant.ConditionFalse(conditionType, "PauseFailed", fmt.Sprintf("the tenant may evict pods from nodes that cannot "+
 				"reach the endpoint: %.500s", err)))
 			return
 		}
-		c.set(tenant.ConditionTrue(conditionType, v1alpha1.EndpointUnreachableReason,
+		c.setCondition(tenant.ConditionTrue(conditionType, v1alpha1.EndpointUnreachableReason,
 			"unreachable nodes keep their pods until a minute after the endpoint answers again"))
-	case c.find(conditionType) == nil: // Evictions are not paused.
+	case c.findCondition(conditionType) == nil: // Evictions are not paused.
 	case endpoint == nil || c.now.Sub(endpoint.LastTransitionTime.Time) >= reconnectGrace:
 		if err := c.inTenant(ctx, resumeEvictions); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to delete the policy that pauses evictions")
 			return
 		}
 		c.cleanSweeps = 0
-		c.remove(conditionType)
+		c.removeCondition(conditionType)
 	}
 }
 
@@ -84,7 +84,7 @@ func (c *check) pauseEvictions(ctx context.Context, api kubernetes.Interface) er
 	if c.cleanSweeps >= 3 { // By now the policy is in force on every API server.
 		return nil
 	}
-	found, err := untaintNodes(ctx, api, c.find(v1alpha1.EndpointReachableCondition).LastTransitionTime.Add(-detectionDelay))
+	found, err := untaintNodes(ctx, api, c.findCondition(v1alpha1.EndpointReachableCondition).LastTransitionTime.Add(-detectionDelay))
 	if !found && err == nil {
 		c.cleanSweeps++
 	}

@@ -78,7 +78,7 @@ func (f *fixture) tenant() *v1alpha1.TenantCluster {
 func (f *fixture) after(passes int, conditionType string) string {
 	f.Helper()
 	for range passes {
-		_, err := f.pass(f.Context(), key)
+		_, err := f.checkTenant(f.Context(), key)
 		f.must(err)
 	}
 	if c := tenant.FindCondition(f.tenant().Status.Conditions, conditionType); c != nil {

@@ -29,10 +29,10 @@ func (c *check) checkNetworkPolicy(ctx context.Context) error {
 	const conditionType = v1alpha1.NetworkPolicyEnforcedCondition
 	if c.tenant.Spec.NetworkPolicy == nil {
 		c.policyFailures, c.policyDue = 0, time.Time{}
-		c.remove(conditionType)
+		c.removeCondition(conditionType)
 		return nil
 	}
-	if c.now.Before(c.policyDue) && c.find(conditionType) != nil {
+	if c.now.Before(c.policyDue) && c.findCondition(conditionType) != nil {
 		return nil
 	}
 	member, err := c.isolatedMember(ctx)
@@ -44,12 +44,12 @@ func (c *check) checkNetworkPolicy(ctx context.Context) error {
 		if tenant.IsTrue(c.conditions, conditionType) { // The first result is checked once more.
 			c.policyDue = c.now.Add(enforcedPeriod)
 		}
-		c.set(tenant.ConditionTrue(conditionType, "Enforced", "a connection that the NetworkPolicies deny was blocked"))
+		c.setCondition(tenant.ConditionTrue(conditionType, "Enforced", "a connection that the NetworkPolicies deny was blocked"))
 	default:
 		c.policyFailures++
-		if c.policyFailures >= confirmations {
+		if c.policyFailures >= failureThreshold {
 			c.policyDue = c.now.Add(unenforcedPeriod)
-			c.set(tenant.ConditionFalse(conditionType, "NotEnforced", "the master-operator can connect to etcd's peer port although a "+
+			c.setCondition(tenant.ConditionFalse(conditionType, "NotEnforced", "the master-operator can connect to etcd's peer port although a "+
 				"NetworkPolicy denies it, so the tenant is not isolated; enable NetworkPolicies in the meta cluster's network plugin, "+
 				"and check that no other policy allows the connection"))
 		}

@@ -20,7 +20,7 @@ func (c *check) checkNodes() {
 		}
 	}
 	if len(podsByNode) == 0 {
-		c.remove(v1alpha1.HostNodesReadyCondition)
+		c.removeCondition(v1alpha1.HostNodesReadyCondition)
 		return
 	}
 	var lost []string
@@ -28,6 +28,6 @@ func (c *check) checkNodes() {
 		slices.Sort(podsByNode[node])
 		lost = append(lost, fmt.Sprintf("node %s is not Ready, and has %s", node, strings.Join(podsByNode[node], ", ")))
 	}
-	c.set(tenant.ConditionFalse(v1alpha1.HostNodesReadyCondition, "NodeNotReady", strings.Join(lost, "; ")+
+	c.setCondition(tenant.ConditionFalse(v1alpha1.HostNodesReadyCondition, "NodeNotReady", strings.Join(lost, "; ")+
 		"; bring the node back if you can; stateless pods move by themselves, and the EtcdCluster reports on its members"))
 }

@@ -19,34 +19,34 @@ var conditionTypes = []string{
 	v1alpha1.EndpointReachableCondition, v1alpha1.EvictionsPausedCondition,
 }
 
-var exported gauges.Set
+var tenantGauges gauges.Set
 
-var failing = exported.Declare("metapilot_tenant_safeguard_failing",
+var failing = tenantGauges.Declare("metapilot_tenant_safeguard_failing",
 	"1 while the tenant's condition EndpointReachable, EvictionsPaused, HostNodesReady, NetworkPolicyEnforced or BackupConfigured "+
 		"is False; absent otherwise.", "condition", "reason")
 
-func (c *check) find(conditionType string) *metav1.Condition {
+func (c *check) findCondition(conditionType string) *metav1.Condition {
 	return tenant.FindCondition(c.conditions, conditionType)
 }
 
-func (c *check) set(condition metav1.Condition) {
+func (c *check) setCondition(condition metav1.Condition) {
 	condition.LastTransitionTime = tenant.TimeOf(c.now)
 	apimeta.SetStatusCondition(&c.conditions, condition)
 }
 
-func (c *check) remove(conditionType string) {
+func (c *check) removeCondition(conditionType string) {
 	apimeta.RemoveStatusCondition(&c.conditions, conditionType)
 }
 
 // report publishes the metrics, and writes the conditions if they have changed.
 func (c *check) report(ctx context.Context) error {
-	series := exported.For(c.tenant)
+	series := tenantGauges.For(c.tenant)
 	for _, conditionType := range conditionTypes {
-		if condition := c.find(conditionType); condition != nil {
+		if condition := c.findCondition(conditionType); condition != nil {
 			condition.ObservedGeneration = c.tenant.Generation
 		}
 		if tenant.IsFalse(c.conditions, conditionType) {
-			series.Add(failing, 1, conditionType, c.find(conditionType).Reason)
+			series.Add(failing, 1, conditionType, c.findCondition(conditionType).Reason)
 		}
 	}
 	series.Publish()

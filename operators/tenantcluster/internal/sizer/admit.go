@@ -22,36 +22,36 @@ const quotaLag = 5 * time.Second
 
 // updateStoredSize sets c.stored, the size for new pods, to c.desired (from spec.sizing) if a dry run passes admission, or
 // else to an earlier size. If the dry run returns an error, the stored size stays.
-func (s *Sizer) admit(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent) error {
+func (s *Sizer) updateStoredSize(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent) error {
 	now := s.Clock.Now()
-	if !c.stored.RefusedSize.Equal(c.decided) {
+	if !c.stored.RefusedSize.Equal(c.desired) {
 		c.stored = c.stored.WithoutRefusal()
 	}
 	_, sizeInSpec := tc.Spec.Sizing.Auxiliary.Lookup(c.name)
-	if c.owner == nil || c.ownTemplate && !sizeInSpec { // No dry run: there is no workload, or the size is the default.
-		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
+	if c.owner == nil || c.sizedByTemplate && !sizeInSpec { // No dry run: there is no workload, or the size is the default.
+		c.stored = c.stored.With(c.desired, now).WithoutRefusal()
 		return nil
 	}
-	if c.ownTemplate && !s.StoreOnly && !c.needsNewPods() { // Storing the size would replace pods that work.
+	if c.sizedByTemplate && !s.StoreOnly && !c.needsNewPods() { // Storing the size would replace pods that work.
 		c.stored = c.stored.WithoutRefusal()
 		return nil
 	}
-	defer func() { c.requeue(c.checkPeriod(now)) }()
-	if !c.needsCheck(now) {
+	defer func() { c.requeue(c.dryRunInterval(now)) }()
+	if !c.needsDryRun(now) {
 		return nil
 	}
-	refusal, err := s.check(ctx, c, c.decided)
+	refusal, err := s.dryRunSize(ctx, c, c.desired)
 	if err != nil {
 		return err
 	}
 	if refusal == "" {
-		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
+		c.stored = c.stored.With(c.desired, now).WithoutRefusal()
 		return nil
 	}
 	if c.stored.Refusal == nil {
 		ctrl.LoggerFrom(ctx).Info("Admission rejected the new size", "component", c.name, "refusal", refusal)
 	}
-	c.stored.Refusal, c.stored.RefusedSize = &plan.SizeProblem{Message: refusal, Checked: now}, c.decided
+	c.stored.Refusal, c.stored.RefusedSize = &plan.SizeProblem{Message: refusal, Checked: now}, c.desired
 	return s.fallBack(ctx, c, now)
 }
 
@@ -62,24 +62,24 @@ func (c *sizedComponent) needsNewPods() bool {
 			return true
 		}
 	}
-	return c.active() == 0
+	return c.activePods() == 0
 }
 
 // needsDryRun reports whether a dry run is due: after a rejection, for a new size, or while a pod is missing.
-func (c *sizedComponent) needsCheck(now time.Time) bool {
+func (c *sizedComponent) needsDryRun(now time.Time) bool {
 	if refusal := c.stored.Refusal; refusal != nil {
-		return !now.Before(refusal.Checked.Add(c.checkPeriod(now)))
+		return !now.Before(refusal.Checked.Add(c.dryRunInterval(now)))
 	}
-	return !c.stored.Size.Equal(c.decided) || c.active() < c.replicas || len(c.podRefusals()) > 0
+	return !c.stored.Size.Equal(c.desired) || c.activePods() < c.replicas || len(c.podRefusals()) > 0
 }
 
 // dryRunInterval returns the time until the next dry run; 0 if none is needed.
-func (c *sizedComponent) checkPeriod(now time.Time) time.Duration {
+func (c *sizedComponent) dryRunInterval(now time.Time) time.Duration {
 	// RefusedItself is the time since which admission has rejected the stored size, and not only the desired one.
 	switch rejectedAt := c.stored.RefusedItself; {
 	case !rejectedAt.IsZero() && now.Sub(rejectedAt) > podresize.RetryRefusedAfter: // even the stored size stays rejected
 		return podresize.RetryRefusedAfter
-	case c.active() < c.replicas, !rejectedAt.IsZero():
+	case c.activePods() < c.replicas, !rejectedAt.IsZero():
 		return quotaLag
 	case c.stored.Refusal != nil:
 		return podresize.RetryRefusedAfter
@@ -100,8 +100,8 @@ func (c *sizedComponent) podRefusals() (all []string) {
 
 // fallBack stores an earlier size that admission accepts, if admission keeps rejecting the stored size too.
 func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) error {
-	if !c.stored.Size.Equal(c.decided) {
-		refusal, err := s.check(ctx, c, c.stored.Size)
+	if !c.stored.Size.Equal(c.desired) {
+		refusal, err := s.dryRunSize(ctx, c, c.stored.Size)
 		if err != nil || refusal == "" {
 			c.stored.RefusedItself = time.Time{}
 			return err
@@ -114,7 +114,7 @@ func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) 
 		return nil
 	}
 	for _, size := range c.earlierSizes() {
-		refusal, err := s.check(ctx, c, size)
+		refusal, err := s.dryRunSize(ctx, c, size)
 		if err != nil {
 			return err
 		}
@@ -143,13 +143,13 @@ func (c *sizedComponent) earlierSizes() (all []plan.Size) {
 		all = append(all, *c.stored.Previous)
 	}
 	return slices.DeleteFunc(append(all, c.preset), func(size plan.Size) bool {
-		return size.Equal(c.stored.Size) || size.Equal(c.decided)
+		return size.Equal(c.stored.Size) || size.Equal(c.desired)
 	})
 }
 
 // dryRunSize returns why admission would refuse the component's pods at a size; "" if it would not.
-func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (string, error) {
-	if refusal := c.exceedsNode(); refusal != "" && size.Equal(c.decided) {
+func (s *Sizer) dryRunSize(ctx context.Context, c *sizedComponent, size plan.Size) (string, error) {
+	if refusal := c.exceedsNode(); refusal != "" && size.Equal(c.desired) {
 		return refusal, nil
 	}
 	var pods []*corev1.Pod
@@ -158,8 +158,8 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 	}
 	replicas := c.replicas
 	if !plan.IsEtcd(c.name) {
-		replicas = max(1, min(replicas, c.active())) // Ignore missing pods, so that they do not shrink the others.
-		if s.StoreOnly && len(pods) > 0 && size.Equal(c.decided) && !size.Equal(c.stored.Size) {
+		replicas = max(1, min(replicas, c.activePods())) // Ignore missing pods, so that they do not shrink the others.
+		if s.StoreOnly && len(pods) > 0 && size.Equal(c.desired) && !size.Equal(c.stored.Size) {
 			pods = pods[1:] // a rolling update keeps one old pod until all new ones run
 		}
 	}
@@ -171,7 +171,7 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 // is remembered until a pod has the size.
 func (c *sizedComponent) exceedsNode() string {
 	known := c.podRefusals()
-	applied := slices.ContainsFunc(c.pods, func(pod corev1.Pod) bool { return hasSize(&pod, c.container, c.decided) })
+	applied := slices.ContainsFunc(c.pods, func(pod corev1.Pod) bool { return hasSize(&pod, c.container, c.desired) })
 	if c.stored.Refusal != nil && !applied {
 		known = append(known, c.stored.Refusal.Message)
 	}
@@ -189,7 +189,7 @@ func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
 // candidateOwner returns a copy of the workload whose dry-run pods the sizing admission policy does not modify.
 func (c *sizedComponent) candidateOwner() client.Object {
 	owner := podresize.Candidate(c.owner)
-	if container := podresize.TemplateContainer(owner, c.container); container != nil && !c.ownTemplate {
+	if container := podresize.TemplateContainer(owner, c.container); container != nil && !c.sizedByTemplate {
 		delete(container.Resources.Limits, corev1.ResourceCPU) // A size without a CPU limit must not inherit one.
 	}
 	return owner
@@ -198,7 +198,7 @@ func (c *sizedComponent) candidateOwner() client.Object {
 // checkOverride sets stored.Override if pods are created with another size than the stored one, for example by a
 // mutating webhook. It clears it once a dry run gets the stored size again.
 func (s *Sizer) checkOverride(ctx context.Context, c *sizedComponent) error {
-	if s.StoreOnly || c.ownTemplate || c.owner == nil {
+	if s.StoreOnly || c.sizedByTemplate || c.owner == nil {
 		c.stored.Override = nil
 		return nil
 	}

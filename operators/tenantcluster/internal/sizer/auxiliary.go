@@ -50,9 +50,9 @@ func auxiliaryComponents(
 		initial := component.InitialSize(memoryLimit)
 		all = append(all, &sizedComponent{
 			name: component.Name, container: component.Container, replicas: int(replicas),
-			preset: sizeOf(initial), decided: sizeOf(component.Size(tc, initial)), selector: component.Selector(tc.Name),
+			preset: sizeOf(initial), desired: sizeOf(component.Size(tc, initial)), selector: component.Selector(tc.Name),
 			workload:  client.ObjectKey{Namespace: component.Namespace(tc.Namespace, plan.Namespace(tc)), Name: component.Deployment},
-			auxiliary: true, backupAgent: component.Backup != "", ownTemplate: !component.SizedByAdmission(),
+			auxiliary: true, backupAgent: component.Backup != "", sizedByTemplate: !component.SizedByAdmission(),
 		})
 	}
 	if gateway := tc.Spec.APIGateway; gateway != nil {

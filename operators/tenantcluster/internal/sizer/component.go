@@ -30,11 +30,11 @@ type sizedComponent struct {
 	selector  map[string]string // of its pods
 	replicas  int
 	preset    plan.Size // the last resort if admission refuses all other sizes
-	decided   plan.Size // the size that spec.sizing asks for
+	desired   plan.Size // the size that spec.sizing asks for
 	// auxiliary is true for all but etcd and the Kubernetes components.
 	auxiliary, backupAgent bool
 	// sizedByTemplate is set for etcd gateways and backup agents, whose controllers put the stored size in the template.
-	ownTemplate bool
+	sizedByTemplate bool
 
 	stored plan.StoredSize // the size that new pods get
 	boosts []v1alpha1.Boost
@@ -54,7 +54,7 @@ func componentsOf(
 	for _, name := range plan.ComponentsOf(tc) {
 		all = append(all, &sizedComponent{
 			name: name, container: name, replicas: int(plan.PodCount(tc, name)),
-			preset: plan.PresetSize(name), decided: plan.EffectiveSize(tc, name),
+			preset: plan.PresetSize(name), desired: plan.EffectiveSize(tc, name),
 			workload: client.ObjectKey{Namespace: plan.Namespace(tc), Name: name}, selector: tenant.Selector(name),
 		})
 	}
@@ -96,7 +96,7 @@ func (c *sizedComponent) requeue(after time.Duration) {
 }
 
 // activePods counts the pods that are not terminating.
-func (c *sizedComponent) active() (n int) {
+func (c *sizedComponent) activePods() (n int) {
 	for i := range c.pods {
 		if c.pods[i].DeletionTimestamp.IsZero() {
 			n++
@@ -158,7 +158,7 @@ func (s *Sizer) initialSize(ctx context.Context, namespace string, c *sizedCompo
 	err := s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.SizingConfigMap}, &old)
 	size, found := plan.SizeFromConfigMap(old.Data, c.name)
 	if !found || s.StoreOnly {
-		size = c.decided
+		size = c.desired
 	}
 	return plan.StoredSize{Size: size, Since: s.Clock.Now()}, client.IgnoreNotFound(err)
 }

@@ -35,7 +35,7 @@ func (s *Sizer) replace(
 	for i := range c.pods {
 		errs = errors.Join(errs, podresize.Expedite(ctx, s.Client, &c.pods[i], r, now))
 	}
-	if s.StoreOnly || c.ownTemplate || !c.stored.Size.Equal(c.decided) {
+	if s.StoreOnly || c.sizedByTemplate || !c.stored.Size.Equal(c.desired) {
 		return errors.Join(errs, s.reportRefusal(ctx, c))
 	}
 	alreadyDisrupted := disrupted[c.owner.GetUID()]
@@ -75,20 +75,20 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 			restart.Leader = member.EndpointOf(pod)
 		}
 	}
-	return access.Restart(ctx, s.Client, cmp.Or[client.Reader](s.direct, s.Client), restart)
+	return access.Restart(ctx, s.Client, cmp.Or[client.Reader](s.apiReader, s.Client), restart)
 }
 
 // reportRefusal records a refusal of the desired size on the pods that could get it only by being replaced. The
 // cluster-scaler reads it there and reverts.
 func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (errs error) {
-	refusal := c.stored.RefusalOf(c.decided)
+	refusal := c.stored.RefusalOf(c.desired)
 	if refusal == "" {
 		return nil
 	}
-	r := podresize.Replacement{Container: c.container, Size: c.decided.Requirements()}
+	r := podresize.Replacement{Container: c.container, Size: c.desired.Requirements()}
 	for i := range c.pods {
 		pod := &c.pods[i]
-		if c.progress[pod.Name].Step == podresize.Recreate || s.StoreOnly && !hasSize(pod, c.container, c.decided) {
+		if c.progress[pod.Name].Step == podresize.Recreate || s.StoreOnly && !hasSize(pod, c.container, c.desired) {
 			errs = errors.Join(errs, podresize.RefuseReplacement(ctx, s.Client, pod, r, refusal, s.Clock.Now()))
 		}
 	}
@@ -108,7 +108,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.P
 	for len(members) < c.replicas {
 		members = append(members, disruption.Member{Ending: true}) // A missing pod counts as being replaced.
 	}
-	names := operations.Rescues(members, plan.IsEtcd(c.name)) // pods that serve no clients and can go at once
+	names := operations.MembersToRescue(members, plan.IsEtcd(c.name)) // pods that serve no clients and can go at once
 	if len(names) == 0 {
 		names = []string{operations.Next(disruption.Resize, members).Restart}
 	}

@@ -27,7 +27,7 @@ func (claimReader) Get(_ context.Context, key client.ObjectKey, into client.Obje
 }
 
 func TestPodThatHoldsADeletedClaimIsKept(t *testing.T) {
-	sizer := &Sizer{direct: claimReader{}}
+	sizer := &Sizer{apiReader: claimReader{}}
 	for name, want := range map[string]bool{"etcd-0": true, "etcd-1": false, "etcd-2": false} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		kept := true

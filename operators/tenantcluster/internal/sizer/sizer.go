@@ -47,7 +47,7 @@ type Sizer struct {
 
 	watchesBoosts bool
 	agentIndex    AgentIndex
-	direct        client.Reader // for claims, which are not cached; Client is used if it is nil
+	apiReader     client.Reader // for claims, which are not cached; Client is used if it is nil
 	resized       sync.Map      // UID of a pod -> its generation after the last resize
 }
 
@@ -56,7 +56,7 @@ const maxSizerBackoff = 10 * time.Second
 
 // SetupWithManager registers the controller.
 func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
-	s.direct = m.GetAPIReader()
+	s.apiReader = m.GetAPIReader()
 	if s.agentIndex, err = NewAgentIndex(m, "tenantcluster-size"); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 		errs = errors.Join(errs, s.resize(ctx, c))
 	}
 	for _, c := range components {
-		errs = errors.Join(errs, s.admit(ctx, tc, c), s.checkOverride(ctx, c))
+		errs = errors.Join(errs, s.updateStoredSize(ctx, tc, c), s.checkOverride(ctx, c))
 	}
 	if err := s.store(ctx, tc, &ns, components); err != nil {
 		return reconcile.Result{}, errors.Join(errs, status.IgnoreConflict(err)) // After a conflict, the namespace watch requeues.
@@ -144,7 +144,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 
 // resize resizes the component's pods in place, and applies their temporary CPU boosts. It deletes no pod.
 func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (errs error) {
-	want := c.decided.Requirements()
+	want := c.desired.Requirements()
 	if s.StoreOnly {
 		if c.stored.Refusal != nil {
 			return nil

@@ -24,7 +24,7 @@ func State(ctx context.Context, reader client.Reader, index AgentIndex, tc *v1al
 	components, err := componentsOf(ctx, reader, index, tc)
 	for _, c := range components {
 		if c.auxiliary {
-			state.Auxiliary = append(state.Auxiliary, sizing.ComponentStatus(c.name, int32(c.replicas), c.decided, c.preset))
+			state.Auxiliary = append(state.Auxiliary, sizing.ComponentStatus(c.name, int32(c.replicas), c.desired, c.preset))
 		}
 		if !c.backupAgent { // The control plane does not depend on it. The ClusterScaler reports its resizes.
 			err = errors.Join(err, c.readPods(ctx, reader))
@@ -41,7 +41,7 @@ func (c *sizedComponent) reportResizing(state *plan.SizingState) {
 		return
 	}
 	for i := range c.pods {
-		if why := Unsized(&c.pods[i], c.container, c.decided.Requirements()); why != "" {
+		if why := WhyNotResized(&c.pods[i], c.container, c.desired.Requirements()); why != "" {
 			state.Resizing = append(state.Resizing, c.pods[i].Name+": container "+c.container+": "+why)
 		}
 	}
@@ -53,7 +53,7 @@ func (c *sizedComponent) reportAdmission(state *plan.SizingState) {
 	if stored.Override != nil {
 		state.Overrides = append(state.Overrides, c.name+": "+stored.Override.Message)
 	}
-	if refusal := stored.RefusalOf(c.decided); refusal != "" {
+	if refusal := stored.RefusalOf(c.desired); refusal != "" {
 		state.Refused = append(state.Refused, fmt.Sprintf(
 			"%s: %s (new pods get limits.memory=%s, requests.cpu=%s)",
 			c.name, describeRefusal(refusal), &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
@@ -61,9 +61,9 @@ func (c *sizedComponent) reportAdmission(state *plan.SizingState) {
 	}
 	for i := range c.pods {
 		pod := &c.pods[i]
-		switch refusal := podresize.Refused(pod, c.container, c.decided.Requirements()); {
+		switch refusal := podresize.Refused(pod, c.container, c.desired.Requirements()); {
 		case refusal == "" || !pod.DeletionTimestamp.IsZero(): // nothing to report
-		case hasSize(pod, c.container, c.decided):
+		case hasSize(pod, c.container, c.desired):
 			state.Blocked = append(state.Blocked, pod.Name+": "+refusal)
 		default:
 			state.Refused = append(state.Refused, pod.Name+": "+describeRefusal(refusal))
@@ -80,7 +80,7 @@ func describeRefusal(refusal string) string {
 }
 
 // WhyNotResized returns why a container does not have the given size yet; "" if it has.
-func Unsized(p *corev1.Pod, container string, size corev1.ResourceRequirements) string {
+func WhyNotResized(p *corev1.Pod, container string, size corev1.ResourceRequirements) string {
 	switch step, why := podresize.Next(p, container, size); step {
 	case podresize.Done, podresize.Settle:
 		return ""

@@ -49,14 +49,14 @@ func (in Input) Advance() (next, removing []v1alpha1.DedicatedEtcdStatus) {
 		case s.Routed:
 			next = append(next, s)
 		default:
-			next = append(next, in.advanced(s))
+			next = append(next, in.nextRecord(s))
 		}
 	}
 	return next, removing
 }
 
 // nextRecord moves the status entry of an etcd that API servers do not use yet to its next state (see the package doc).
-func (in Input) advanced(record v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
+func (in Input) nextRecord(record v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
 	m := in.Migrations[record.Resource]
 	// A rollback leaves a route too, to the cluster that has the main etcd's data.
 	hasRoute := in.Main.Cluster.RoutedTo(record.Resource.KeyPrefix()) == record.Resource.ClusterName(in.Tenant.Name)
@@ -80,11 +80,11 @@ func (in Input) mayRemove(resource v1alpha1.DedicatedResource) bool {
 	connected := slices.ContainsFunc(gateway.Backends, func(b v1alpha1.EtcdGatewayBackend) bool {
 		return b.Cluster == resource.ClusterName(in.Tenant.Name)
 	})
-	return datastore.IsDropped(in.Tenant, resource) && isSettled(in.Migrations[resource]) && !unreported && !connected
+	return datastore.IsDropped(in.Tenant, resource) && dataStaysInSource(in.Migrations[resource]) && !unreported && !connected
 }
 
 // dataStaysInSource reports whether there is no migration, or it has ended without moving the data.
-func isSettled(m *v1alpha1.EtcdMigration) bool {
+func dataStaysInSource(m *v1alpha1.EtcdMigration) bool {
 	return m == nil || !IsActive(m) && m.Status.Phase != v1alpha1.MigrationSucceeded
 }
 
@@ -97,9 +97,9 @@ func IsActive(m *v1alpha1.EtcdMigration) bool {
 func (in Input) Plan(running disruption.Running, removing []v1alpha1.DedicatedEtcdStatus) (r Result) {
 	for _, e := range in.Dedicated {
 		if m := in.Migrations[e.Resource]; m != nil {
-			r.Fault = cmp.Or(r.Fault, r.follow(in.Tenant, m))
+			r.Fault = cmp.Or(r.Fault, r.syncMigration(in.Tenant, m))
 		} else if r.Create == nil && mayStartSplit(e) {
-			r.Wait = running.Wait(disruption.Split)
+			r.Wait = running.WaitMessage(disruption.Split)
 			if r.Wait == "" {
 				r.Create = in.Migration(e.Resource)
 			}
@@ -152,7 +152,7 @@ func (in Input) Migration(resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMig
 }
 
 // syncMigration updates a migration's rollback and soak from the spec. It returns a fault if it ended without success.
-func (r *Result) follow(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration) tenant.Fault {
+func (r *Result) syncMigration(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration) tenant.Fault {
 	resource := v1alpha1.DedicatedResource(m.Spec.Resource)
 	if t.DedicatedEtcdStatus(resource).Routed {
 		return tenant.Fault{}

@@ -17,23 +17,23 @@ import (
 )
 
 // statusGauges are set by every reconcile, and probeGauges only if the API was probed.
-var exported, probed gauges.Set
+var statusGauges, probeGauges gauges.Set
 
 var (
-	tenantReady = exported.Declare("metapilot_tenant_ready",
+	tenantReady = statusGauges.Declare("metapilot_tenant_ready",
 		"1 if the tenant's control plane is serving, else 0. Unlike Ready, it stays 1 while a serving tenant is stalled. "+
 			"Absent while the tenant hibernates.")
-	tenantHibernated = exported.Declare("metapilot_tenant_hibernated",
+	tenantHibernated = statusGauges.Declare("metapilot_tenant_hibernated",
 		"1 while the tenant's pods are stopped, or being stopped, by spec.hibernate; else absent.")
-	tenantStalled = exported.Declare("metapilot_tenant_stalled",
+	tenantStalled = statusGauges.Declare("metapilot_tenant_stalled",
 		"1 if the tenant is Stalled and needs a user, else 0.")
-	tenantNotAfter = exported.Declare("metapilot_tenant_certificate_not_after_timestamp_seconds",
+	tenantNotAfter = statusGauges.Declare("metapilot_tenant_certificate_not_after_timestamp_seconds",
 		"Earliest expiry time of the tenant's leaf certificates, in Unix seconds.")
-	tenantDatabase = probed.Declare("metapilot_tenant_etcd_database_bytes",
+	tenantDatabase = probeGauges.Declare("metapilot_tenant_etcd_database_bytes",
 		"Database size of the tenant's largest etcd member, in bytes.")
-	tenantFeatureNotReady = exported.Declare("metapilot_tenant_feature_not_ready",
+	tenantFeatureNotReady = statusGauges.Declare("metapilot_tenant_feature_not_ready",
 		"1 while the tenant's condition AddonsReady, Exposed or EtcdGatewayReady is False, unless for lack of nodes.", "condition")
-	tenantOperation = exported.Declare("metapilot_tenant_operation_in_progress",
+	tenantOperation = statusGauges.Declare("metapilot_tenant_operation_in_progress",
 		"1 while an upgrade that has left the queue, or a rotation, is unfinished; absent otherwise.", "operation")
 	canarySeconds = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    "metapilot_tenant_canary_seconds",
@@ -45,8 +45,8 @@ var (
 func init() { metrics.Registry.MustRegister(canarySeconds) }
 
 // RecordMetrics publishes the state of a tenant. Its EtcdCluster may be nil.
-func Measure(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alpha1.EtcdCluster) {
-	series := exported.For(tc)
+func RecordMetrics(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alpha1.EtcdCluster) {
+	series := statusGauges.For(tc)
 	defer series.Publish()
 	if tc.Asleep() {
 		series.Add(tenantHibernated, 1)
@@ -59,7 +59,7 @@ func Measure(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alpha1.Etc
 		series.Add(tenantNotAfter, float64(first.NotAfter.Unix()))
 	}
 	if !tc.HibernationRequested() {
-		measureFeatures(series, &tc.Status)
+		addFeatureSeries(series, &tc.Status)
 	}
 	if !probe.Asked { // The API was not probed.
 		return
@@ -67,13 +67,13 @@ func Measure(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alpha1.Etc
 	if probe.Fault == "" {
 		canarySeconds.Observe(probe.Took.Seconds())
 	}
-	probeSeries := probed.For(tc)
+	probeSeries := probeGauges.For(tc)
 	probeSeries.Add(tenantDatabase, float64(agentrun.LargestDatabase(etcd)))
 	probeSeries.Publish()
 }
 
 // addFeatureSeries adds series only while they are 1, so that a healthy fleet has none.
-func measureFeatures(series *gauges.Batch, status *v1alpha1.TenantClusterStatus) {
+func addFeatureSeries(series *gauges.Batch, status *v1alpha1.TenantClusterStatus) {
 	for _, condition := range []string{v1alpha1.AddonsReadyCondition, v1alpha1.ExposedCondition, v1alpha1.EtcdGatewayReadyCondition} {
 		c := apimeta.FindStatusCondition(status.Conditions, condition)
 		if c != nil && c.Status == metav1.ConditionFalse && c.Reason != "NoNodes" {
@@ -92,6 +92,6 @@ func measureFeatures(series *gauges.Batch, status *v1alpha1.TenantClusterStatus)
 
 // Forget removes the metrics of a deleted tenant.
 func Forget(key client.ObjectKey) {
-	exported.Forget(key)
-	probed.Forget(key)
+	statusGauges.Forget(key)
+	probeGauges.Forget(key)
 }

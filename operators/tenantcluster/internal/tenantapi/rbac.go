@@ -109,7 +109,7 @@ func (c Client) ensureProberAccess(ctx context.Context, api *connection) string 
 	root, err := c.dial(bootstrapIdentity)
 	if err == nil {
 		defer root.Close()
-		err = admitProber(ctx, root.Clientset)
+		err = applyProberRBAC(ctx, root.Clientset)
 	}
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return "the tenant's namespace " + v1alpha1.ProbesNamespace + " is being deleted; if this lasts, repair or delete the " +
@@ -140,7 +140,7 @@ const (
 
 // applyProberRBAC applies the prober's RBAC. RBAC cannot allow only dry runs, so an admission policy, which is applied
 // first, denies real writes.
-func admitProber(ctx context.Context, root kubernetes.Interface) error {
+func applyProberRBAC(ctx context.Context, root kubernetes.Interface) error {
 	policyBinding := admission.ValidatingAdmissionPolicyBinding(proberPolicy).WithSpec(admission.ValidatingAdmissionPolicyBindingSpec().
 		WithPolicyName(proberPolicy).WithValidationActions(admissionregistrationv1.Deny))
 	role := rbac.Role(proberRole, v1alpha1.ProbesNamespace).WithRules(rbac.PolicyRule().

@@ -30,7 +30,7 @@ func TestProberInATenant(t *testing.T) {
 		t.Error("it is said to have rights that nobody gave it")
 	}
 	for range 2 { // what is there already is no trouble
-		if err := admitProber(t.Context(), root); err != nil {
+		if err := applyProberRBAC(t.Context(), root); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -107,7 +107,7 @@ func proberComesBack(t *testing.T, root *kubernetes.Clientset) {
 		t.Fatal(err)
 	}
 	before, policyBefore := role.ResourceVersion, versionOf(t, root)
-	if err := admitProber(t.Context(), root); err != nil {
+	if err := applyProberRBAC(t.Context(), root); err != nil {
 		t.Fatal(err)
 	}
 	role, err = roles.Get(t.Context(), proberRole, metav1.GetOptions{})
@@ -122,7 +122,7 @@ func proberComesBack(t *testing.T, root *kubernetes.Clientset) {
 		t.Fatal(err)
 	}
 	await(t, "its rights to be gone", func(ctx context.Context) bool { return !proberHasAccess(ctx, &connection{Clientset: root}) })
-	if err := admitProber(t.Context(), root); err != nil {
+	if err := applyProberRBAC(t.Context(), root); err != nil {
 		t.Fatal(err)
 	}
 	await(t, "its rights to be back", func(ctx context.Context) bool { return proberHasAccess(ctx, &connection{Clientset: root}) })

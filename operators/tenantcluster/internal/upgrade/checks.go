@@ -122,7 +122,7 @@ func (in Planner) checkControlPlane() []FailedCheck {
 
 func (in Planner) checkEtcd() (failed []FailedCheck) {
 	e := in.MainEtcd()
-	size, alarm := e.Space()
+	size, alarm := e.DBSizeAndAlarm()
 	quota, unhealthy := configuredEtcdQuota(in.Args(tenant.Etcd)), in.unhealthyEtcd()
 	if e.Target != nil {
 		quota = targetQuota(e.Target)

@@ -57,7 +57,7 @@ func (c *Cache) pathOf(section, url string) string {
 }
 
 // fetchOnce runs a fetch once, if fetching is enabled.
-func (c *Cache) update(key string, fetch func(context.Context) error) error {
+func (c *Cache) fetchOnce(key string, fetch func(context.Context) error) error {
 	if !c.fetch {
 		return nil
 	}
@@ -76,7 +76,7 @@ func notCached(name string) error {
 // File returns the content of an HTTP URL.
 func (c *Cache) File(url string) ([]byte, error) {
 	name := c.pathOf("files", url)
-	if err := c.update(name, func(ctx context.Context) error { return download(ctx, url, name) }); err != nil {
+	if err := c.fetchOnce(name, func(ctx context.Context) error { return download(ctx, url, name) }); err != nil {
 		return nil, err
 	}
 	text, err := os.ReadFile(name)

@@ -24,7 +24,7 @@ func (c *Cache) Chart(repository, name, version string) ([]byte, error) {
 			return archive, nil
 		}
 	}
-	err := c.update(filepath.Join(folder, fileOf(version)), func(ctx context.Context) error {
+	err := c.fetchOnce(filepath.Join(folder, fileOf(version)), func(ctx context.Context) error {
 		archivePath := func(version string) string { return filepath.Join(folder, fileOf(version)) }
 		if address, isOCI := strings.CutPrefix(repository, "oci://"); isOCI {
 			return pullOCI(ctx, address+"/"+name, version, archivePath)
@@ -47,7 +47,7 @@ func (c *Cache) cachedChart(folder, name, version string) ([]byte, error) {
 				versions = append(versions, strings.TrimSuffix(rest, ".tgz"))
 			}
 		}
-		if best := highest(versions, version); best != "" {
+		if best := bestMatchingVersion(versions, version); best != "" {
 			return os.ReadFile(filepath.Join(place, url.PathEscape(name+"-"+best+".tgz")))
 		}
 	}
@@ -55,7 +55,7 @@ func (c *Cache) cachedChart(folder, name, version string) ([]byte, error) {
 }
 
 // bestMatchingVersion returns the wanted version, or else the highest one in its range, or the empty string.
-func highest(versions []string, wanted string) (best string) {
+func bestMatchingVersion(versions []string, wanted string) (best string) {
 	if slices.Contains(versions, wanted) {
 		return wanted
 	}
@@ -93,7 +93,7 @@ func (c *Cache) pullHTTP(ctx context.Context, repository, name, version string, 
 	for _, entry := range index.Entries[name] {
 		versions = append(versions, entry.Version)
 	}
-	i := slices.Index(versions, highest(versions, version))
+	i := slices.Index(versions, bestMatchingVersion(versions, version))
 	if i < 0 || len(index.Entries[name][i].URLs) == 0 {
 		return fmt.Errorf("%s has no version %s of the chart %s", base.Redacted(), version, name)
 	}

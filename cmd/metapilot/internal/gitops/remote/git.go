@@ -17,7 +17,7 @@ import (
 func (c *Cache) Repository(address, ref string) (fs.FS, error) {
 	ref = cmp.Or(ref, "HEAD")
 	folder := c.pathOf("git", strings.TrimSuffix(strings.TrimSuffix(address, "/"), ".git")) + "@" + url.PathEscape(ref)
-	if err := c.update(folder, func(ctx context.Context) error { return checkOut(ctx, address, ref, folder) }); err != nil {
+	if err := c.fetchOnce(folder, func(ctx context.Context) error { return checkOut(ctx, address, ref, folder) }); err != nil {
 		return nil, err
 	}
 	root, err := os.OpenRoot(folder) // Symbolic links must not escape the folder.

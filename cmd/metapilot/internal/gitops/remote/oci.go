@@ -54,7 +54,7 @@ func resolveTag(ctx context.Context, repository *orasremote.Repository, version 
 	for i := range tags {
 		tags[i] = strings.ReplaceAll(tags[i], "_", "+")
 	}
-	if best := highest(tags, version); best != "" {
+	if best := bestMatchingVersion(tags, version); best != "" {
 		return best, nil
 	}
 	return "", fmt.Errorf("%s has no version %s", repository.Reference, version)

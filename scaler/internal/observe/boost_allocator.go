@@ -26,30 +26,30 @@ const (
 	// requestIndex indexes pods and TenantClusters by the values of protectedRequests.
 	requestIndex = "cpu-request"
 	// grantTimeout is how long a granted boost is counted even if the cached pod does not show it yet.
-	loanTimeout = 30 * time.Second
+	grantTimeout = 30 * time.Second
 )
 
 // BoostAllocator divides the nodes' unrequested CPU among CPU boosts. It is safe for concurrent use.
-type Lender struct {
+type BoostAllocator struct {
 	cache    client.Reader
 	indexers []toolscache.Indexer
 
-	mu    sync.Mutex
-	loans map[containerID]loan
+	mu           sync.Mutex
+	recentGrants map[containerID]boostGrant
 }
 
 type containerID struct{ pod, container string }
 
 // boostGrant is the additional CPU, in millicores, of a recently granted boost.
-type loan struct {
+type boostGrant struct {
 	node string
 	cpu  int64
 	at   time.Time
 }
 
 // NewBoostAllocator returns a BoostAllocator. The cache must not have started.
-func NewLender(ctx context.Context, c ctrlcache.Cache) (*Lender, error) {
-	l := &Lender{cache: c, loans: map[containerID]loan{}}
+func NewBoostAllocator(ctx context.Context, c ctrlcache.Cache) (*BoostAllocator, error) {
+	l := &BoostAllocator{cache: c, recentGrants: map[containerID]boostGrant{}}
 	for _, kind := range []client.Object{&corev1.Pod{}, &v1alpha1.TenantCluster{}} {
 		indexer, err := cache.Indexer(ctx, c, kind)
 		if err == nil {
@@ -81,7 +81,7 @@ func protectedRequests(object any) (values []string, _ error) {
 }
 
 // Allocate atomically sets each pod's spare CPU (BoostRoom), calls decide, and reserves the boosts that it returns.
-func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, decide func() []model.Boost) ([]model.Boost, error) {
+func (l *BoostAllocator) Allocate(ctx context.Context, o *model.Observed, container string, decide func() []model.Boost) ([]model.Boost, error) {
 	var protected []int64
 	for _, indexer := range l.indexers {
 		for _, value := range indexer.ListIndexFuncValues(requestIndex) {
@@ -91,7 +91,7 @@ func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, 
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.loans, func(_ containerID, old loan) bool { return o.Now.Sub(old.at) > loanTimeout })
+	maps.DeleteFunc(l.recentGrants, func(_ containerID, old boostGrant) bool { return o.Now.Sub(old.at) > grantTimeout })
 	for i := range o.Pods {
 		headroom, err := l.boostHeadroom(ctx, o, container, o.Pods[i].Node, protected)
 		if err != nil {
@@ -102,14 +102,14 @@ func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, 
 	boosts := decide()
 	for _, b := range boosts {
 		if i := slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.UID == b.UID }); !b.DryRun {
-			l.loans[containerID{b.UID, container}] = loan{o.Pods[i].Node, b.CPU - o.Size.Requests.CPU, o.Now}
+			l.recentGrants[containerID{b.UID, container}] = boostGrant{o.Pods[i].Node, b.CPU - o.Size.Requests.CPU, o.Now}
 		}
 	}
 	return boosts, nil
 }
 
 // boostHeadroom returns the additional CPU, in millicores, that each of the component's pods on a node may get.
-func (l *Lender) boostHeadroom(ctx context.Context, o *model.Observed, container, nodeName string, protected []int64) (int64, error) {
+func (l *BoostAllocator) boostHeadroom(ctx context.Context, o *model.Observed, container, nodeName string, protected []int64) (int64, error) {
 	node, err := getNode(ctx, l.cache, nodeName)
 	if err != nil {
 		return 0, client.IgnoreNotFound(err)
@@ -121,7 +121,7 @@ func (l *Lender) boostHeadroom(ctx context.Context, o *model.Observed, container
 			granted[containerID{string(pods[i].UID), boosted}] = cpu
 		}
 	}
-	for id, recent := range l.loans {
+	for id, recent := range l.recentGrants {
 		if recent.node == nodeName {
 			granted[id] = max(granted[id], recent.cpu)
 		}

@@ -13,7 +13,7 @@ import (
 
 // newComponent builds a component's snapshot entry from its status and its ScalingRecords, which may be nil. The entry
 // has the sizes, resizes and OOM kills of the snapshot's period, h.From to h.To.
-func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
+func newComponent(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
 	props := target.PropertiesOf(cs, c.Name)
 	component := Component{
 		Name: c.Name, Quorum: props.Quorum, Replaced: props.Replaced,
@@ -66,7 +66,7 @@ func (g *Gatherer) fillUsage(h *Header, created time.Time, c *Component, p *prof
 			return
 		}
 	}
-	c.dropBefore(h, created)
+	c.trimToTenantLifetime(h, created)
 	if c.Unknown != "" {
 		return
 	}
@@ -77,7 +77,7 @@ func (g *Gatherer) fillUsage(h *Header, created time.Time, c *Component, p *prof
 	c.Advice = g.Recommender.Advise(h, container, spec, algorithm, c.CPU, c.Memory)
 }
 
-func isKnown(amount int32) bool { return amount >= 0 }
+func hasSample(amount int32) bool { return amount >= 0 }
 
 // checkpointOf returns a container's checkpoint and name. An empty name selects the only container.
 func (p *profile) checkpointOf(container string) ([]byte, string) {
@@ -103,7 +103,7 @@ func resample(h *Header, points []report.Point, unit int64) []int32 {
 
 // trimToTenantLifetime removes the usage and OOM kills from before a tenant's creation, which belong to an earlier
 // tenant of the same name. If no usage remains, it stores the reason in c.Unknown.
-func (c *Component) dropBefore(h *Header, created time.Time) {
+func (c *Component) trimToTenantLifetime(h *Header, created time.Time) {
 	for i := 0; i < min(len(c.CPU), len(c.Memory)) && h.From.Add(time.Duration(i)*h.Step()).Before(created); i++ {
 		c.CPU[i], c.Memory[i] = -1, -1
 	}
@@ -111,7 +111,7 @@ func (c *Component) dropBefore(h *Header, created time.Time) {
 	switch {
 	case !created.Before(h.To):
 		c.Unknown = "the tenant was created after the end of this period"
-	case !slices.ContainsFunc(c.Memory, isKnown) || !slices.ContainsFunc(c.CPU, isKnown):
+	case !slices.ContainsFunc(c.Memory, hasSample) || !slices.ContainsFunc(c.CPU, hasSample):
 		c.Unknown = "it has no usage samples in this period"
 	default:
 		return
