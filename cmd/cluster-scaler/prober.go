@@ -58,7 +58,7 @@ func (o *options) outageReporter(recorder events.EventRecorder) func(model.Fleet
 	}
 	return func(probeSummary model.Fleet) {
 		if probeSummary.Outage {
-			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s%s", prefix, probeSummary.Stopped())
+			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s%s", prefix, probeSummary.ScaleDownBlockedReason())
 			return
 		}
 		recorder.Eventf(lease, nil, corev1.EventTypeNormal, "FleetGoesOn", "Scale",

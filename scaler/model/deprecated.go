@@ -71,3 +71,6 @@ type Decided = PastDecision
 
 // Deprecated: use RestoreChangeTimes.
 func (o *Observed) DateChanges() { o.RestoreChangeTimes() }
+
+// Deprecated: use ScaleDownBlockedReason.
+func (f *Fleet) Stopped() string { return f.ScaleDownBlockedReason() }

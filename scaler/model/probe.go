@@ -35,8 +35,8 @@ type Fleet struct {
 	New                       bool      // most tenants have not been probed since startup
 	Tenants, Failing, Unknown int       // probed tenants, and how many of them fail or have no result
 	Outage                    bool      // so many probes fail that scale-down is suspended for all tenants
-	Began                     string    // describes the start of the outage, for messages
-	Calm                      time.Time // since when failures have been below outageEndPercent; zero if they are not
+	Began                     string    // the failure count and time at the start of the outage, as "3 of 20 at TIME"
+	Calm                      time.Time // when failures fell below outageEndPercent; zero unless recovering
 }
 
 // Thresholds of a fleet-wide outage, in failing tenants. Start and end differ so that the state does not flap.
@@ -47,7 +47,7 @@ const (
 	OutageRecoveryPeriod = 5 * time.Minute // how long failures must stay low before the outage ends
 )
 
-// Next returns the state that follows f, given the current probe counts.
+// Next returns the state after new probe counts. An outage starts at once, and ends after OutageRecoveryPeriod.
 func (f Fleet) Next(now time.Time, tenants, failing, unknown int) Fleet {
 	next := Fleet{Asked: true, Tenants: tenants, Failing: failing, Unknown: unknown, Outage: f.Outage, Began: f.Began}
 	switch {
@@ -56,7 +56,7 @@ func (f Fleet) Next(now time.Time, tenants, failing, unknown int) Fleet {
 			next.Outage, next.Began = true, fmt.Sprintf("%d of %d at %s", failing, tenants, now.UTC().Format(time.DateTime))
 		}
 	case f.Outage && (failing < minOutageTenants || failing*100 < tenants*outageEndPercent) && !next.mostlyUnknown():
-		next.Calm = cmp.Or(f.Calm, now)
+		next.Calm = cmp.Or(f.Calm, now) // the start of the recovery
 		if now.Sub(next.Calm) >= OutageRecoveryPeriod {
 			next.Outage, next.Began, next.Calm = false, "", time.Time{}
 		}
@@ -66,10 +66,10 @@ func (f Fleet) Next(now time.Time, tenants, failing, unknown int) Fleet {
 
 func (f *Fleet) mostlyUnknown() bool { return f.Unknown*2 > f.Tenants }
 
-// Stopped returns why scale-down is suspended for the whole fleet, or "".
-func (f *Fleet) Stopped() string {
+// ScaleDownBlockedReason returns why scale-down is suspended for the whole fleet, or "".
+func (f *Fleet) ScaleDownBlockedReason() string {
 	switch {
-	case !f.Asked:
+	case !f.Asked: // Probes are disabled.
 		return ""
 	case f.Outage:
 		return fmt.Sprintf("API probes are failing across the fleet (%s); scale-down resumes once fewer than %d%% of "+

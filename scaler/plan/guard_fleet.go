@@ -74,7 +74,7 @@ func (b *builder) noteQueued(d *draft, verdict *model.Verdict) {
 
 // guardFleetHealth blocks all scale-downs while many tenants fail their probes, because usage is then misleading.
 func guardFleetHealth(d *draft) model.Verdict {
-	if why := d.obs.Fleet.Stopped(); why != "" && d.isScaleDown() {
+	if why := d.obs.Fleet.ScaleDownBlockedReason(); why != "" && d.isScaleDown() {
 		return model.Verdict{Held: true, Says: why, Until: d.obs.Fleet.Resumes()}
 	}
 	return passed

@@ -9,7 +9,7 @@ import (
 )
 
 // guardHealth waits until all pods exist and are ready. Urgent changes are exempt, and so are vertical scale-ups of a
-// component without a quorum.
+// component that is not quorum-based.
 //
 // The memory limit of quorum members may still grow in place, because a second OOM kill would cost the quorum. Their
 // request is left unchanged then, so that the missing member is no harder to schedule.
@@ -21,7 +21,7 @@ func guardHealth(d *draft) model.Verdict {
 	switch {
 	case why == "": // All pods are healthy.
 		return passed
-	case !d.protectsRunningPods():
+	case !d.canRaiseMemoryLimitInPlace():
 		return block(why)
 	}
 	d.maxRequest = d.obs.Size.Requests.Memory
@@ -50,17 +50,17 @@ func guardProbe(d *draft) model.Verdict {
 	return passed
 }
 
-// guardMissingData blocks restarts without usage metrics, and scale-downs without full usage and a reliable profile.
+// guardMissingData blocks restarts if usage metrics are missing, and scale-downs if usage or history is incomplete.
 func guardMissingData(d *draft) model.Verdict {
-	o, why := d.obs, ""
+	o, metricsError, why := d.obs, d.obs.Metrics, ""
 	switch {
-	case d.decision == model.Restart && o.Metrics != "":
-		why = "usage metrics are unavailable: " + o.Metrics
+	case d.decision == model.Restart && metricsError != "":
+		why = "usage metrics are unavailable: " + metricsError
 	case d.isScaleDown() && d.resource == model.Replicas:
 		why = cmp.Or(estimator.MissingUsage(o), estimator.MissingSeatMetrics(o),
 			o.Profile.HistoryProblem(model.CPU, o.Now, d.policy.History))
 	case d.isScaleDown():
 		why = cmp.Or(estimator.MissingUsage(o), o.Profile.HistoryProblem(d.resource, o.Now, d.policy.History))
 	}
-	return model.Verdict{Held: why != "", Says: why}
+	return model.Verdict{Held: why != "", Says: why} // blocked if there is a reason
 }

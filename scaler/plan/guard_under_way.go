@@ -21,7 +21,7 @@ func guardChangeInProgress(d *draft) (v model.Verdict) {
 		pod := &d.obs.Pods[i]
 		switch why := pendingResize(pod, d.obs.Size.Pod()); {
 		case why == "", d.canOvertakeCPUResize(pod): // This pod is no reason to wait.
-		case pod.Placed || pod.Pending == "" || !d.protectsRunningPods(): // Only an unschedulable pod may be ignored.
+		case pod.Placed || pod.Pending == "" || !d.canRaiseMemoryLimitInPlace(): // Only an unschedulable pod may be ignored.
 			return block(why)
 		case !d.requestIsLimit():
 			d.maxRequest = d.obs.Size.Requests.Memory
@@ -52,10 +52,10 @@ func pendingResize(pod *model.Pod, desired model.Size) string {
 	return "waiting for the last resize to be applied to " + pod.Name
 }
 
-// protectsRunningPods reports whether the draft raises the memory limit of running pods in place, and so need not wait
+// canRaiseMemoryLimitInPlace reports whether the draft raises the memory limit of running pods in place, and so need not wait
 // for an unhealthy pod. If the request has to grow with the limit, an unschedulable pod would get the change reverted,
 // so that case qualifies only while a new replica is starting.
-func (d *draft) protectsRunningPods() bool {
+func (d *draft) canRaiseMemoryLimitInPlace() bool {
 	isRunning := func(pod model.Pod) bool { return pod.Running && !pod.Terminating }
 	return d.decision == model.Up && d.resource == model.Memory && !d.obs.Replaced &&
 		(!d.requestIsLimit() || replicaStarting(d.obs)) && slices.ContainsFunc(d.obs.Pods, isRunning)

@@ -182,7 +182,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		d.MaybeScanArgs(t, "failing", &failing)
 		d.MaybeScanArgs(t, "unknown", &unknown)
 		w.o.Fleet = w.o.Fleet.Next(w.o.Now, tenants, failing, unknown)
-		return w.o.Fleet.Stopped()
+		return w.o.Fleet.ScaleDownBlockedReason()
 	},
 	// scale nodes=N pods=N objects=N [floor=CPU/MEMORY] [fleet=CPU/MEMORY] [error=18]: of the cluster, and what others of its scale need.
 	"scale":   scale,

@@ -279,7 +279,7 @@ func (d *Discovery) tick() {
 	defer d.lock.Unlock()
 	now, changed := time.Now(), d.readPods()
 	for _, j := range d.jobs {
-		j.expireEdit(now)
+		j.resumeRemovalDelay(now)
 		if !j.delayedSince.IsZero() && now.Sub(j.delayedSince) >= d.removalDelay.For {
 			j.applyRemovals(now, d.removalDelay)
 			changed = true
@@ -298,7 +298,7 @@ func (d *Discovery) Release(name string) bool {
 	if j == nil {
 		return false
 	}
-	j.edited, j.released, j.pendingProviders = time.Now(), true, 0
+	j.configChangedAt, j.released, j.pendingProviders = time.Now(), true, 0
 	j.applyRemovals(time.Now(), d.removalDelay)
 	d.publish()
 	return true

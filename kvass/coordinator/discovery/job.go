@@ -40,12 +40,12 @@ type job struct {
 	discovered       []Target                     // the last result of the providers
 	targets          []Target                     // discovered, or pending removal
 	pendingProviders int
-	// edited is when the job was last changed, or zero once discovery has settled. Until then, removals are immediate.
-	edited       time.Time
-	released     bool      // the user chose not to wait for pending providers
-	delayedSince time.Time // start of the removal delay, or zero
-	retained     int       // vanished targets that are still scraped
-	overLimit    int
+	// configChangedAt is when the job was last changed, or zero once discovery has settled. Until then, removals are immediate.
+	configChangedAt time.Time
+	released        bool      // the user chose not to wait for pending providers
+	delayedSince    time.Time // start of the removal delay, or zero
+	retained        int       // vanished targets that are still scraped
+	overLimit       int
 
 	managed   bool      // by Prometheus's discovery manager
 	pods      *podWatch // nil unless the job is a tenant's
@@ -64,7 +64,7 @@ func (j *job) setConfig(now time.Time, c *config.ScrapeConfig) bool {
 	if j.config == c || reflect.DeepEqual(j.config, c) {
 		return false
 	}
-	j.edited, j.released = now, false
+	j.configChangedAt, j.released = now, false
 	j.config, j.groups = c, nil
 	j.pendingProviders = countProviders(c)
 	return true
@@ -113,10 +113,10 @@ func (j *job) update(r *relabeler, groups []*targetgroup.Group) {
 	j.groups, j.discovered = relabeled, sortUnique(j.discovered)
 }
 
-// expireEdit re-enables the removal delay shortly after an edit. Until then, the manager may send older results.
-func (j *job) expireEdit(now time.Time) {
-	if j.pendingProviders == 0 && now.Sub(j.edited) > 2*updateInterval {
-		j.edited = time.Time{}
+// resumeRemovalDelay re-enables the removal delay shortly after an edit. Until then, the manager may send older results.
+func (j *job) resumeRemovalDelay(now time.Time) {
+	if j.pendingProviders == 0 && now.Sub(j.configChangedAt) > 2*updateInterval {
+		j.configChangedAt = time.Time{}
 	}
 }
 
@@ -153,7 +153,7 @@ func (j *job) applyRemovals(now time.Time, delay RemovalDelay) {
 	switch {
 	case j.pendingProviders > 0: // A pending provider may still report them.
 		gone = withoutRediscovered(gone, j.discovered)
-	case !j.edited.IsZero() || reportsDeletions(j.config) || !delay.applies(len(j.targets)-len(j.discovered), len(j.targets)):
+	case !j.configChangedAt.IsZero() || reportsDeletions(j.config) || !delay.applies(len(j.targets)-len(j.discovered), len(j.targets)):
 		gone, j.delayedSince = nil, time.Time{}
 	case j.delayedSince.IsZero():
 		j.delayedSince = now

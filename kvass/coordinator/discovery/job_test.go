@@ -43,7 +43,7 @@ func (w *world) update(after time.Duration, n int, all bool) string {
 	if all {
 		groups = append(groups, syncMarker()...)
 	}
-	w.job.expireEdit(w.now)
+	w.job.resumeRemovalDelay(w.now)
 	w.job.update(w.reader, groups)
 	w.job.applyRemovals(w.now, RemovalDelay{Share: 0.3, Few: 3, For: time.Minute})
 	return fmt.Sprintf("%d targets, %d held, %d silent", len(w.job.targets), w.job.retained, w.job.pendingProviders)

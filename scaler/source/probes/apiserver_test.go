@@ -347,7 +347,7 @@ func tells(t *testing.T, w *world) {
 	require.Eventually(t, 30*time.Second, func() string {
 		var o model.Observed
 		s.Look(source.Component{}, &o)
-		if f := o.Fleet; o.Probe != (model.Probe{}) || f.Tenants != 3 || f.Failing != 1 || f.Unknown != 1 || f.Stopped() != "" {
+		if f := o.Fleet; o.Probe != (model.Probe{}) || f.Tenants != 3 || f.Failing != 1 || f.Unknown != 1 || f.ScaleDownBlockedReason() != "" {
 			return fmt.Sprintf("a plain workload is told %+v and %+v", o.Probe, f)
 		}
 		return ""

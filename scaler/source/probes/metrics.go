@@ -20,14 +20,14 @@ var (
 	unknownGauge = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_probe_unknown", Help: "Number of tenants without a current API probe result.",
 	})
-	stoppedGauge = prometheus.NewGauge(prometheus.GaugeOpts{
+	scaleDownSuspendedGauge = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_fleet_stopped", Help: "1 while scale-down is suspended fleet-wide because many tenants " +
 			"fail their API probe or more than half have no probe result, otherwise 0.",
 	})
 )
 
 func init() {
-	metrics.Registry.MustRegister(probesTotal, tenantsGauge, failingGauge, unknownGauge, stoppedGauge)
+	metrics.Registry.MustRegister(probesTotal, tenantsGauge, failingGauge, unknownGauge, scaleDownSuspendedGauge)
 }
 
 func countResult(r result) {
@@ -43,8 +43,8 @@ func setFleetGauges(f *model.Fleet) {
 	failingGauge.Set(float64(f.Failing))
 	unknownGauge.Set(float64(f.Unknown))
 	stopped := 0.0
-	if f.Stopped() != "" {
+	if f.ScaleDownBlockedReason() != "" {
 		stopped = 1
 	}
-	stoppedGauge.Set(stopped)
+	scaleDownSuspendedGauge.Set(stopped)
 }

@@ -96,7 +96,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		for _, one := range st.known {
 			one.address, one.namespace = st.address, "tc-demo"
 		}
-		return st.plain().Stopped()
+		return st.plain().ScaleDownBlockedReason()
 	},
 	// ask all|TENANT [keyless]: now. Lines QUESTION: late|STATUS [BODY] are what is not answered well; keyless if the Secret for that is gone.
 	"ask": func(t *testing.T, st *stage, d *datadriven.TestData) string {
@@ -135,7 +135,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		st.told = ""
 		st.evaluateFleet()
 		f := st.plain()
-		return fmt.Sprintf("%s%d of %d fail, %d unknown\n%s", st.told, f.Failing, f.Tenants, f.Unknown, f.Stopped())
+		return fmt.Sprintf("%s%d of %d fail, %d unknown\n%s", st.told, f.Failing, f.Tenants, f.Unknown, f.ScaleDownBlockedReason())
 	},
 }
 
