@@ -48,6 +48,8 @@ type Target struct {
 	Placement *v1alpha1.Placement
 	// Imported is true for a cluster that runs elsewhere.
 	Imported bool
+	// Writable is false for an imported cluster that Metapilot may only read.
+	Writable bool
 
 	endpoints  []string
 	secretName string
@@ -101,7 +103,7 @@ func resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster
 
 // withMembers sets the endpoints of a cluster that Metapilot runs. It ignores voters that are not its own member URLs.
 func (t Target) withMembers(voters []string) Target {
-	t.secretName = t.ClientCASecret()
+	t.Writable, t.secretName = true, t.ClientCASecret()
 	t.endpoints = slices.DeleteFunc(t.ClientURLs(etcdnames.MaxMembers), func(u string) bool {
 		return !slices.Contains(voters, u)
 	})
@@ -118,7 +120,7 @@ func resolveImported(own etcdnames.Cluster, spec *v1alpha1.ImportedEtcd) (Target
 		}
 	}
 	t := Target{
-		Cluster: own, Members: int32(len(spec.Endpoints)), Imported: true,
+		Cluster: own, Members: int32(len(spec.Endpoints)), Imported: true, Writable: spec.AllowMaintenance,
 		endpoints: spec.Endpoints,
 	}
 	if spec.SecretRef != nil {
