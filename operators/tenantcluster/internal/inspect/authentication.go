@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"slices"
@@ -64,10 +65,6 @@ func (t Tenant) removeRetiredCAs(ctx context.Context) (current bool, refusal str
 func hasOtherCAs(published, trusted []byte) bool {
 	have, _ := cert.ParseCertsPEM(published)
 	want, err := cert.ParseCertsPEM(trusted)
-	for _, ca := range have {
-		if err == nil && !slices.ContainsFunc(want, ca.Equal) {
-			return true
-		}
-	}
-	return false
+	untrusted := func(ca *x509.Certificate) bool { return !slices.ContainsFunc(want, ca.Equal) }
+	return err == nil && slices.ContainsFunc(have, untrusted)
 }
