@@ -10,7 +10,7 @@ import (
 var purePackages = []string{
 	"operators/*/plan", "operators/*/*/plan", "operators/internal/cmdline", "operators/internal/etcdflags",
 	"operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
-	"operators/internal/podspec", "operators/internal/restorefit",
+	"operators/internal/podspec", "operators/internal/restorefit", "operators/internal/versions",
 	"operators/tenantcluster/internal/config", "operators/tenantcluster/internal/credential", "operators/tenantcluster/internal/expose",
 	"operators/tenantcluster/internal/datastore", "operators/tenantcluster/internal/finding",
 	"operators/tenantcluster/internal/locate", "operators/tenantcluster/internal/netpol",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/cmdline"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 )
 
 // Check returns what is wrong with the first of the user's flags that etcd must not or would not start with, or "".
@@ -38,7 +39,7 @@ func (m Member) checkArg(arg v1alpha1.Arg) string {
 
 // Unknown describes a flag that a release does not have. It returns "" if the release's flags are not known.
 func Unknown(release, name string) string {
-	known := cmdline.Types("etcd", fmt.Sprint("3.", Minor(release)))
+	known := cmdline.Types("etcd", fmt.Sprint("3.", versions.Minor(release)))
 	if _, exists := known[name]; exists || len(known) == 0 {
 		return ""
 	}

@@ -8,11 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/version"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/cmdline"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 )
 
 const (
@@ -132,17 +131,9 @@ func addTLS(flags map[string]string, prefix, dir string) {
 	flags[prefix+"key-file"] = path.Join(dir, "tls.key")
 }
 
-// Minor returns the minor version of an etcd or Kubernetes release, such as "3.6.8" or "v1.36.3", or 0 if it has none.
-func Minor(release string) int {
-	if v, err := version.ParseGeneric(release); err == nil {
-		return int(v.Minor())
-	}
-	return 0
-}
-
 // forVersion translates flags for etcd 3.5. Later versions share their names.
 func forVersion(flags map[string]string, release string) map[string]string {
-	if Minor(release) != 5 {
+	if versions.Minor(release) != 5 {
 		return flags
 	}
 	if _, set := flags[gatesFlag]; set {

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdflags"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 )
 
 const (
@@ -101,7 +101,7 @@ func label(m *dto.Metric, name string) string {
 func (c counters) removedBy(target int) (removed []string) {
 	for _, m := range c[deprecatedMetric] {
 		release := label(m, "removed_release")
-		if minor := etcdflags.Minor(release); strings.HasPrefix(release, "1.") && minor <= target && m.GetUntyped().GetValue() > 0 {
+		if minor := versions.Minor(release); strings.HasPrefix(release, "1.") && minor <= target && m.GetUntyped().GetValue() > 0 {
 			removed = append(removed, fmt.Sprintf("%s %s was requested and is removed in %s",
 				path.Join(label(m, "group"), label(m, "version")), label(m, "resource"), release))
 		}

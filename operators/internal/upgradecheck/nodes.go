@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdflags"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 )
 
 // maxKubeletSkew is how many minor versions a kubelet may be older than the API servers.
@@ -34,7 +34,7 @@ func skewedNodes(ctx context.Context, api kubernetes.Interface, target int) (ske
 			return nil, errors.New("the table of Nodes has no Version column")
 		}
 		kubelet := fmt.Sprint(row.Cells[column])
-		if minor := etcdflags.Minor(kubelet); minor != 0 && (minor > target || minor < target-maxKubeletSkew) {
+		if minor := versions.Minor(kubelet); minor != 0 && (minor > target || minor < target-maxKubeletSkew) {
 			skewed = append(skewed, fmt.Sprintf("node %v runs %.40s", row.Cells[0], kubelet))
 		}
 	}

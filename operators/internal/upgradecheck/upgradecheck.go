@@ -11,7 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/units"
-	"github.com/metapilot/metapilot/operators/internal/etcdflags"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 )
 
 // namesInMessage keeps messages short in a large tenant.
@@ -31,7 +31,7 @@ func Run(ctx context.Context, servers []kubernetes.Interface, from, to string) (
 		}
 	}
 	scraped, metricsErr := scrapeAll(ctx, servers)
-	if target := etcdflags.Minor(to); target != etcdflags.Minor(from) {
+	if target := versions.Minor(to); target != versions.Minor(from) {
 		skewed, err := skewedNodes(ctx, servers[0], target)
 		report(v1alpha1.CheckNodeSkew, skewed, err, fmt.Sprintf(
 			"%s supports kubelets from 1.%d to 1.%d, so upgrade or remove these nodes", to, target-maxKubeletSkew, target))

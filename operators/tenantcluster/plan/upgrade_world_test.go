@@ -14,8 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // upgradeWorld executes plans as the controller, the workload controllers and the kubelet would. Like the controller,
@@ -149,7 +149,7 @@ func (w *upgradeWorld) runCheckPods() {
 func (w *upgradeWorld) checkSkew() {
 	minors := func(components ...string) (all []int) {
 		for _, c := range components {
-			all = append(all, upgrade.MinorNumber(templateVersion(w.deployed[c])), upgrade.MinorNumber(templateVersion(w.running[c])))
+			all = append(all, versions.Minor(templateVersion(w.deployed[c])), versions.Minor(templateVersion(w.running[c])))
 		}
 		return all
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -11,7 +12,7 @@ import (
 // with the previous spec, so that an incomplete upgrade can be reverted.
 func versionProblem(o Observed) problem {
 	current := o.Cluster.Status.Version
-	if good := etcdset.ReadDeployed(o.StatefulSet).History.Good; good != nil && etcdflags.Minor(good.Annotations[tenantplan.VersionAnnotation]) >= etcdflags.Minor(current) {
+	if good := etcdset.ReadDeployed(o.StatefulSet).History.Good; good != nil && versions.Minor(good.Annotations[tenantplan.VersionAnnotation]) >= versions.Minor(current) {
 		current = good.Annotations[tenantplan.VersionAnnotation]
 	}
 	if message := etcdset.CheckVersionChange(current, o.Cluster.Spec.Managed.Version); message != "" {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
-	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -208,7 +208,7 @@ func TestVersionChanges(t *testing.T) {
 		if p.Condition.Reason != tc.reason || etcd.Image != "registry.k8s.io/etcd:"+tc.image+"-0" {
 			t.Errorf("%s to %s: got %s with image %s", tc.from, tc.to, p.Condition.Reason, etcd.Image)
 		}
-		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (etcdflags.Minor(tc.image) >= 6) {
+		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (versions.Minor(tc.image) >= 6) {
 			t.Errorf("etcd %s gets %v", tc.image, etcd.Args)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -164,7 +165,7 @@ func (m *upgrader) followCorrection() {
 	if to == m.Status.To || !tenant.IsTrue(m.Tenant.Status.Conditions, v1alpha1.StalledCondition) {
 		return
 	}
-	if MinorNumber(to.Kubernetes) != MinorNumber(m.Status.To.Kubernetes) {
+	if versions.Minor(to.Kubernetes) != versions.Minor(m.Status.To.Kubernetes) {
 		// If the spec is back at the deployed versions, no new attempt replaces this one.
 		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed the API servers")
 		m.startIfRequested()

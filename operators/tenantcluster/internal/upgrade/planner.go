@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
@@ -263,13 +265,14 @@ func dryRunRequest(t *v1alpha1.TenantCluster) string {
 	return request
 }
 
+var releaseVersion = regexp.MustCompile(`^v1(\.(0|[1-9][0-9]*)){2}$`)
+
 // dryRunVersion returns the version to check, or why it cannot be checked.
 func (in Planner) dryRunVersion() (version, invalid string) {
 	version, _, _ = strings.Cut(dryRunRequest(in.Tenant), " ")
-	minor, patch := MinorAndPatch(version)
 	running := in.runningVersions().Kubernetes
-	switch steps := minor - MinorNumber(running); {
-	case version != fmt.Sprintf("v1.%d.%d", minor, patch):
+	switch steps := versions.Minor(version) - versions.Minor(running); {
+	case !releaseVersion.MatchString(version):
 		return "", fmt.Sprintf("%.40q is not a version such as v1.36.3", version)
 	case !in.upgradable():
 		return "", "the tenant has not been initialized yet"
