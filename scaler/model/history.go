@@ -97,6 +97,12 @@ func (d PastDecision) AddsPod() bool {
 	return !d.DryRun && d.Decision == Up && d.To.Replicas > d.From.Replicas
 }
 
+// RaisesRequest reports whether the decision raised a memory request without its limit, or a CPU request on a packed node.
+func (d *PastDecision) RaisesRequest() bool {
+	memory := d.From.Limits.Memory == d.To.Limits.Memory && d.From.Requests.Memory < d.To.Requests.Memory
+	return d.Decision == Up && !d.DryRun && (memory || d.Source == SourcePacking)
+}
+
 // Undoes reports whether d rolls back the given scale-down, for at least one resource.
 func (d *PastDecision) Undoes(down *PastDecision) bool {
 	if d.Source == SourcePageCache { // only the limit is restored, and not because it was too low

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -81,9 +82,15 @@ func OutlivesNewer(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 
 // neededByDecisions reports whether budgets or cooldowns are still computed from the record.
 func neededByDecisions(r *v1alpha1.ScalingRecord, age time.Duration) bool {
-	downOrRevert := r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Decision == v1alpha1.DecisionRevert
-	move := r.Spec.Disruptive && !model.IsRescue(r.Spec.Source) // The window of fleet.moves can be a day.
-	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != NotApplied && (downOrRevert || move)
+	if age < time.Hour && r.Spec.Disruptive {
+		return true
+	}
+	if age >= day || CategoryOf(r) == NotApplied { // A budget's window is at most a day.
+		return false
+	}
+	d := convert.DecisionFromRecord(r)
+	move := r.Spec.Disruptive && !model.IsRescue(d.Source)
+	return d.Decision == model.Down || d.Decision == model.Revert || move || d.AddsPod() || d.RaisesRequest()
 }
 
 // isRecentRescue reports whether a record is an emergency scale-up of the last day, and so exempt from Retention.Share.

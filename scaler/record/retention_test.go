@@ -20,6 +20,8 @@ func TestRecordsOfALargeFleet(t *testing.T) {
 		"the newest of each sort stays": {"etcd 30, etcd 31, etcd 32 Down, etcd 33 Down, etcd 34 Restart, etcd 35 Restart", 2, "etcd 31, etcd 33 Down, etcd 35 Restart"},
 		"and for a day the one before":  {"etcd 1 Hold, etcd 2 Hold, etcd 3 Hold", 0, "etcd 3 Hold"},
 		"rules do not evict the size":   {"gateway 30 Protect, gateway 31 Protect, gateway 32", 2, "gateway 31 Protect"},
+		"added servers count for a day": {"api 1, api 2, api 23 Checked, api 24 Checked", 2, "api 24 Checked"},
+		"so do larger requests":         {"api 1, api 2, api 23 Request, api 24 Request", 2, "api 24 Request"},
 		"a rescue stays for a day":      {"etcd 1, etcd 2, etcd 3, etcd 4 oom, etcd 25 oom", 2, "etcd 3, etcd 25 oom"},
 	} {
 		if got := dropped(t, Retention{Keep: 50, Share: tc.share, MaxAge: 720 * time.Hour}, tc.newestFirst); !slices.Equal(got, fields(tc.want)) {

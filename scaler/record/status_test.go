@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -372,6 +373,9 @@ func aged(t *testing.T, words string) *v1alpha1.ScalingRecord {
 	r := &v1alpha1.ScalingRecord{Spec: v1alpha1.ScalingRecordSpec{
 		Component: parts[0], DecidedAt: metav1.NewMicroTime(noon.Add(-hours)), Decision: v1alpha1.Decision(parts[2]), Disruptive: parts[2] == "Restart",
 	}}
+	if parts[2] == "Request" {
+		r.Spec.Decision, r.Spec.To = v1alpha1.DecisionUp, convert.SizeToAPI(model.Size{Requests: model.Amounts{Memory: 1 << 30}})
+	}
 	if parts[2] == "Away" {
 		r.Spec.Decision, r.Spec.From.Replicas, r.Spec.To.Replicas = v1alpha1.DecisionRevert, 2, 1
 	}

@@ -201,7 +201,7 @@ func entryOf(r *v1alpha1.ScalingRecord) entry {
 		scaleDown:     decided.Decision == model.Down,
 		disruptive:    isVoluntary(r.Spec.Disruptive, r.Spec.Source),
 		addsReplica:   decided.AddsPod(),
-		raisesRequest: raisesRequest(&decided),
+		raisesRequest: decided.RaisesRequest(),
 		dryRun:        decided.DryRun,
 	}
 	if applied := r.Status.AppliedAt; applied != nil && applied.After(e.at) { // much later if a new leader applied it

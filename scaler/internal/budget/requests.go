@@ -11,12 +11,6 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// raisesRequest reports whether a decision raises a memory request without its limit, or a CPU request on a packed node.
-func raisesRequest(d *model.PastDecision) bool {
-	memory := d.From.Limits.Memory == d.To.Limits.Memory && d.From.Requests.Memory < d.To.Requests.Memory
-	return d.Decision == model.Up && !d.DryRun && (memory || d.Source == model.SourcePacking)
-}
-
 // requestsBlocked returns why raising a request must wait for the budget, or "". The caller holds the lock.
 func (t *Tracker) requestsBlocked(group string, now time.Time) string {
 	if !t.scheduled {

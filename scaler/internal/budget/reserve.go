@@ -24,7 +24,7 @@ func UsageOf(o *model.Observed, p *model.Plan) Usage {
 			scaleDown:     p.Decision == model.Down,
 			disruptive:    isVoluntary(record.Disruptive(o, p), p.Source),
 			addsReplica:   decided.AddsPod(),
-			raisesRequest: raisesRequest(&decided),
+			raisesRequest: decided.RaisesRequest(),
 			dryRun:        p.DryRun,
 		},
 		from:     o.Size,
