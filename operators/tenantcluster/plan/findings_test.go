@@ -99,7 +99,9 @@ func TestAPIServersRestartOnceForLostPermissions(t *testing.T) {
 	restarts(0, "Reconciling PermissionsLost", false)
 	restarts(time.Second, "Reconciling PermissionsLost", true)
 	restarts(time.Minute, "Reconciling PermissionsLost", false) // The finding predates the new pods.
-	found.Started = w.o.Now
+	found.Started, found.DeniedUnconfirmed = w.o.Now, true
+	restarts(time.Second, "Reconciling PermissionsLost", false)
+	found.DeniedUnconfirmed = false
 	restarts(time.Second, "Stalled PermissionsLost", false)
 	w.o.Tenant.Annotations = map[string]string{tenant.RequestedAtAnnotation: "1"}
 	restarts(time.Second, "Reconciling PermissionsLost", true)

@@ -232,7 +232,8 @@ func (in Input) RestartForRoles() Restart {
 // lacksPermissions reports whether permissions have been missing since the present API servers became ready.
 func (in Input) lacksPermissions() bool {
 	outdated := slices.ContainsFunc(in.ActivePods(tenant.APIServer), func(p podstate.Pod) bool { return p.Since.After(in.Findings.Started) })
-	return in.Rolled(tenant.APIServer) && len(in.deniedComponents()) > 0 && (!outdated || in.NoDefaultRoles)
+	confirmed := in.NoDefaultRoles || !outdated && !in.Findings.DeniedUnconfirmed
+	return in.Rolled(tenant.APIServer) && len(in.deniedComponents()) > 0 && confirmed
 }
 
 func (in Input) restartCause() string {

@@ -18,12 +18,14 @@ type Set struct {
 	LastRestart Restart
 }
 
-// Inspection is the result of the checks that are too expensive for every probe. A check that cannot run finds nothing.
+// Inspection is the result of the checks that are too expensive for every probe. A failed check finds nothing new.
 type Inspection struct {
 	// Started is zero if there has been no inspection since the API was last down, or since the operator started.
 	Started time.Time
 	// Denied lists the components that lack a default permission.
 	Denied []string
+	// DeniedUnconfirmed is true if Denied was kept from an earlier inspection. That is no reason to restart API servers.
+	DeniedUnconfirmed bool
 	// PodsBlocked names the failing webhook that keeps a Deployment from getting a pod.
 	PodsBlocked string
 	// LeasesBlocked names the webhook or policy that keeps a leader from renewing its Lease.

@@ -24,7 +24,7 @@ type Tenant struct {
 	Metadata metadata.Interface
 	// Reviews is the history of earlier inspections, which Run updates. If it is nil, all permissions are reviewed.
 	Reviews *ReviewHistory
-	// Previous is the last result. Its findings about issuers and pods stand while the API server does not answer.
+	// Previous is the last result. Its findings about permissions, issuers and pods stand while the API does not answer.
 	Previous finding.Inspection
 	// Own are the permissions that Metapilot's own bindings grant, and RepairOwn restores those bindings.
 	Own       []Permission
@@ -42,7 +42,7 @@ func Run(ctx context.Context, t Tenant) (found finding.Inspection) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var checks sync.WaitGroup
-	checks.Go(func() { found.Denied = t.deniedComponents(ctx) })
+	checks.Go(func() { found.Denied, found.DeniedUnconfirmed = t.deniedComponents(ctx) })
 	checks.Go(func() { found.PodsBlocked = t.podsBlocked(ctx) })
 	checks.Go(func() { found.LeasesBlocked = t.leasesBlocked(ctx) })
 	checks.Go(func() { found.UnreachableIssuers = t.unreachableIssuers(ctx) })

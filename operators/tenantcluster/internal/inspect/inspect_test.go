@@ -55,11 +55,11 @@ func TestInspection(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		failing := tenant
-		failing.Previous = finding.Inspection{UnreachableIssuers: []string{address}, PodsBlocked: "a webhook fails"}
-		if f := Run(ctx, failing); f.PodsBlocked == "" || !slices.Equal(f.UnreachableIssuers, []string{address}) {
+		failing.Previous = finding.Inspection{UnreachableIssuers: []string{address}, PodsBlocked: "a webhook fails", Denied: []string{"a"}}
+		if f := Run(ctx, failing); f.PodsBlocked == "" || len(f.Denied) != 1 || !slices.Equal(f.UnreachableIssuers, []string{address}) {
 			t.Errorf("found %+v", f)
 		}
-		await(t, failing, "an answer clears the finding", func(f finding.Inspection) bool { return f.PodsBlocked == "" })
+		await(t, failing, "an answer clears the finding", func(f finding.Inspection) bool { return f.PodsBlocked == "" && len(f.Denied) == 0 })
 	})
 	t.Run("webhooks", func(t *testing.T) { testWebhooks(t, tenant, address) })
 	t.Run("retired CAs", func(t *testing.T) { testRetiredCAs(t, tenant) })

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/serviceaccount"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const (
@@ -102,43 +104,50 @@ var defaultPermissions = sync.OnceValue(func() (all []Permission) {
 })
 
 // deniedComponents repairs Metapilot's own bindings, and returns the components that still lack a permission.
-func (t Tenant) deniedComponents(ctx context.Context) (components []string) {
-	own, _ := t.denied(ctx, t.Own)
+// If the API server fails to answer a review, the previous result stands, unconfirmed.
+func (t Tenant) deniedComponents(ctx context.Context) (components []string, unconfirmed bool) {
+	own, ownErr := t.denied(ctx, t.Own)
 	if len(own) > 0 && t.RepairOwn(ctx) == nil {
 		// A timeout is no error: own then lists the permissions that are still denied.
 		_ = wait.PollUntilContextTimeout(ctx, authorizerLag/8, authorizerLag, false, func(context.Context) (bool, error) {
-			own, _ = t.denied(ctx, own)
+			own, ownErr = t.denied(ctx, own)
 			return len(own) == 0, nil
 		})
 	}
-	for _, p := range append(own, t.deniedDefaults(ctx)...) {
+	defaults, defaultsErr := t.deniedDefaults(ctx)
+	// A webhook may reject reviews for good, which must not preserve a finding for good.
+	if err := errors.Join(ownErr, defaultsErr); err != nil && !IsRefusal(err) && len(t.Previous.Denied) > 0 {
+		return t.Previous.Denied, true
+	}
+	for _, p := range append(own, defaults...) {
 		components = append(components, p.Component)
 	}
 	slices.Sort(components)
-	return slices.Compact(components)
+	return slices.Compact(components), false
 }
 
 // deniedDefaults reviews the default permissions if they may have changed.
-func (t Tenant) deniedDefaults(ctx context.Context) []Permission {
+func (t Tenant) deniedDefaults(ctx context.Context) ([]Permission, error) {
 	if t.Reviews != nil && !t.Reviews.refreshAndCheckDue(ctx, t.Metadata) {
-		return nil
+		return nil, nil
 	}
-	denied, complete := t.denied(ctx, defaultPermissions())
+	denied, err := t.denied(ctx, defaultPermissions())
 	denied = slices.DeleteFunc(denied, func(p Permission) bool {
 		if gatedControllerActions[p.Component] == "" {
 			return false
 		}
-		_, err := t.API.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Get(ctx, p.Component, metav1.GetOptions{})
-		return err != nil
+		_, getErr := t.API.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Get(ctx, p.Component, metav1.GetOptions{})
+		err = errors.Join(err, client.IgnoreNotFound(getErr))
+		return getErr != nil
 	})
-	if t.Reviews != nil && complete && len(denied) == 0 {
+	if t.Reviews != nil && err == nil && len(denied) == 0 {
 		t.Reviews.cleanReviews++
 	}
-	return denied
+	return denied, err
 }
 
 // denied returns the permissions that SubjectAccessReviews deny. It stops at an error, as a webhook may fail all.
-func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permission, complete bool) {
+func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permission, _ error) {
 	reviews, ctx := errgroup.WithContext(ctx)
 	reviews.SetLimit(parallelReviews)
 	var mu sync.Mutex
@@ -154,7 +163,7 @@ func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permissi
 		})
 	}
 	err := reviews.Wait()
-	return denied, err == nil
+	return denied, err
 }
 
 func (p Permission) review() *authorizationv1.SubjectAccessReview {
