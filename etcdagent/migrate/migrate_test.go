@@ -229,6 +229,20 @@ func TestRollbackFromAnEmptiedCluster(t *testing.T) {
 	wantReason(t, status.Refusal, agentapi.ReasonNotSealed)
 }
 
+func TestRollbackNamesADamagedState(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.fill(pods, 10)
+	f.start()
+	f.mustSeal("a")
+	f.reverse()
+	f.done(f.source.Delete(t.Context(), agentapi.MigrationKeyPrefix, clientv3.WithPrefix()))
+	f.put(f.source, agentapi.MigrationKeyPrefix+"a", "{")
+	f.start()
+	status := f.await(func(s agentapi.MigrateStatus) bool { return s.Refusal != nil || s.Phase == agentapi.MigrateReady })
+	wantReason(t, status.Refusal, agentapi.ReasonInvalidConfig)
+}
+
 func TestDiscard(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -36,14 +36,20 @@ func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error
 }
 
 // findMigration returns the ID of a migration into the cluster, or "". matches gets each state and its ModRevision.
+// Without a match, a damaged state is an error, because it may be the one that was looked for.
 func findMigration(ctx context.Context, c *replica.Member, matches func(state, int64) bool) (id string, err error) {
+	var damaged error
 	err = c.Scan(ctx, replica.Scope{Prefix: agentapi.MigrationKeyPrefix}, 0, func(kv *mvccpb.KeyValue) error {
 		var s state
-		valid := json.Unmarshal(kv.Value, &s) == nil // Values that are not a migration's state are skipped.
-		if valid && matches(s, kv.ModRevision) {
+		if err := json.Unmarshal(kv.Value, &s); err != nil {
+			damaged = agentapi.Refuse(agentapi.ReasonInvalidConfig, "the key %s in %s is not a migration's state: %v", kv.Key, c.Name, err)
+		} else if matches(s, kv.ModRevision) {
 			id = string(kv.Key[len(agentapi.MigrationKeyPrefix):])
 		}
 		return nil
 	})
+	if id == "" && err == nil {
+		return "", damaged
+	}
 	return id, err
 }
