@@ -38,7 +38,7 @@ func Run(ctx context.Context, servers []kubernetes.Interface, from, to string) (
 		report(v1alpha1.CheckRemovedAPIs, scraped.removedBy(target), metricsErr,
 			"migrate the clients, then skip this check: an API server remembers a request until it restarts")
 	}
-	unresponsive, err := unresponsiveWebhooks(ctx, servers[0], scraped)
+	unresponsive, err := unresponsiveWebhooks(ctx, servers[0], scraped, metricsErr)
 	report(v1alpha1.CheckWebhooks, unresponsive, err, "repair or delete the webhook, or set its failurePolicy to Ignore")
 	return findings
 }

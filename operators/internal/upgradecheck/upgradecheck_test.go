@@ -12,8 +12,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
@@ -101,6 +103,21 @@ func TestChecksOnAnAPIServer(t *testing.T) {
 	}
 	if got := run("v1.36.3", "v1.36.4"); len(got) != 1 || got[v1alpha1.CheckWebhooks] == "" {
 		t.Errorf("findings for a patch release: %v", got)
+	}
+	checkWithoutMetrics(t, api, env.Config)
+}
+
+// Only the metrics show whether a webhook with a URL answers.
+func checkWithoutMetrics(t *testing.T, api kubernetes.Interface, config *rest.Config) {
+	hooks := api.AdmissionregistrationV1().ValidatingWebhookConfigurations()
+	all, err := hooks.Get(t.Context(), "hooks", metav1.GetOptions{})
+	require.NoError(t, err)
+	all.Webhooks = all.Webhooks[len(all.Webhooks)-1:]
+	_, err = hooks.Update(t.Context(), all, metav1.UpdateOptions{})
+	require.NoError(t, err)
+	servers := []kubernetes.Interface{api, kubernetes.NewForConfigOrDie(rest.AnonymousClientConfig(config))}
+	if got := Run(t.Context(), servers, "v1.36.3", "v1.36.4"); len(got) != 1 || !strings.HasPrefix(got[0].Message, "cannot check") {
+		t.Errorf("findings without the metrics of one API server: %v", got)
 	}
 }
 

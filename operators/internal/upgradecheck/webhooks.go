@@ -31,7 +31,7 @@ type webhook struct {
 }
 
 // unresponsiveWebhooks describes the fail-closed admission webhooks that do not answer.
-func unresponsiveWebhooks(ctx context.Context, api kubernetes.Interface, scraped counters) (unresponsive []string, err error) {
+func unresponsiveWebhooks(ctx context.Context, api kubernetes.Interface, scraped counters, scrapeErr error) (unresponsive []string, _ error) {
 	hooks, err := failClosedWebhooks(ctx, api)
 	if err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func unresponsiveWebhooks(ctx context.Context, api kubernetes.Interface, scraped
 	group.SetLimit(parallelWebhooks)
 	for i, hook := range hooks {
 		group.Go(func() (err error) {
-			causes[i], err = probe(ctx, api, hook, scraped)
+			causes[i], err = probe(ctx, api, hook, scraped, scrapeErr)
 			return err
 		})
 	}
@@ -96,7 +96,7 @@ func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []
 // probe returns why a webhook does not answer, or "". A webhook that pods serve is called through the API server's
 // Service proxy. The proxy cannot reach any other webhook, and the operator must not dial an address that a tenant
 // chose, so those are judged by the API servers' metrics.
-func probe(ctx context.Context, api kubernetes.Interface, hook webhook, scraped counters) (cause string, err error) {
+func probe(ctx context.Context, api kubernetes.Interface, hook webhook, scraped counters, scrapeErr error) (cause string, err error) {
 	if ref := hook.service; ref != nil {
 		service, err := api.CoreV1().Services(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 		switch {
@@ -111,7 +111,7 @@ func probe(ctx context.Context, api kubernetes.Interface, hook webhook, scraped 
 	if scraped.neverAnswered(hook.name) {
 		return "has answered none of the API servers' calls", nil
 	}
-	return "", nil
+	return "", scrapeErr
 }
 
 // probeService calls a webhook's Service. Any response counts as an answer, even an error or a refused TLS handshake.
