@@ -57,18 +57,23 @@ func (b *Branch) Write(ctx context.Context, folder string) error {
 	return g.err
 }
 
-// currentCommit returns the branch's commit, or the empty string if the branch does not exist. It fails if that commit
-// lacks the trailer, so that a person's work is never overwritten.
-func (b *Branch) currentCommit(ctx context.Context, top string) (string, error) {
-	out, err := source.Git(ctx, top, "for-each-ref", "--format=%(objectname) %(contents)", "refs/heads/"+b.Name)
-	if err != nil {
-		return "", err
+// currentCommit returns the local branch's commit, or "". It fails if the branch or a remote's copy has a person's work:
+// a commit without the trailer, or an amended one, whose commit date differs from its author date.
+func (b *Branch) currentCommit(ctx context.Context, top string) (commit string, _ error) {
+	key, _, _ := strings.Cut(b.Trailer, " ")
+	const format = "--format=%(refname) %(objectname) %(authordate:unix) %(committerdate:unix) %(contents)%00"
+	out, err := source.Git(ctx, top, "for-each-ref", format, "refs/heads/"+b.Name, "refs/remotes/*/"+b.Name)
+	for entry := range strings.SplitSeq(string(out), "\x00") {
+		var ref, id, authored, committed string
+		_, _ = fmt.Sscan(entry, &ref, &id, &authored, &committed) // The last entry is empty.
+		if ref != "" && (authored != committed || !strings.Contains(entry, "\n"+key)) {
+			return "", fmt.Errorf("branch %s has commits that metapilot did not create; merge or delete it", ref)
+		}
+		if ref == "refs/heads/"+b.Name {
+			commit = id
+		}
 	}
-	commit, message, _ := strings.Cut(string(out), " ")
-	if key, _, _ := strings.Cut(b.Trailer, " "); message != "" && !strings.Contains(message, "\n"+key) {
-		return "", fmt.Errorf("branch %s has commits that metapilot did not create; merge or delete it", b.Name)
-	}
-	return commit, nil
+	return commit, err
 }
 
 // gitSequence runs Git commands, and skips all after the first failure.

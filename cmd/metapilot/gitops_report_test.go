@@ -243,15 +243,23 @@ func TestNoProposalForSomeTenants(t *testing.T) {
 	}
 }
 
-// workedOn: a branch with commits of somebody else is left alone.
+// workedOn checks that a branch is left alone once a person has changed it, here or on a remote.
 func workedOn(t *testing.T, folder string) {
 	t.Helper()
-	sh(t, folder, "git", "switch", "-q", "proposals/eu-1/general")
-	edit(t, folder, "README.md", "Flux", "flux")
-	commit(t, folder)
-	sh(t, folder, "git", "switch", "-q", "main")
-	if _, _, err := metapilot(t, "gitops", "propose", "-C", folder); err == nil || !strings.Contains(err.Error(), "commits that metapilot did not create") {
-		t.Errorf("a branch that somebody works on is written over: %v", err)
+	const branch = "proposals/eu-1/general"
+	generated := strings.TrimSpace(sh(t, folder, "git", "rev-parse", branch))
+	for _, work := range []string{
+		"git commit -qam Manual",
+		"GIT_COMMITTER_DATE=2030-01-01T00:00:00Z git commit -qa --amend --no-edit",
+		"git commit -qam Manual && git update-ref refs/remotes/origin/" + branch + " HEAD && git reset -q --hard HEAD~",
+	} {
+		sh(t, folder, "git", "switch", "-qC", branch, generated)
+		edit(t, folder, "README.md", "Flux", "flux")
+		sh(t, folder, "sh", "-c", work+" && git switch -q main")
+		_, _, err := metapilot(t, "gitops", "propose", "-C", folder)
+		if err == nil || !strings.Contains(err.Error(), "commits that metapilot did not create") {
+			t.Errorf("after %s: %v", work, err)
+		}
 	}
 }
 

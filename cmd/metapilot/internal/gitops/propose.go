@@ -73,7 +73,7 @@ Each branch has one commit, which adds a ScalingPolicy with an expiry date to th
 values, or as a file beside its manifests. After that date, metapilot gitops report warns about it.
 The command prints the branch names. It does not push, change the working tree, or overwrite a
 branch with manual commits.`,
-		Example: "  metapilot gitops propose | xargs --no-run-if-empty git push --force origin",
+		Example: "  metapilot gitops propose | xargs --no-run-if-empty git push --force-with-lease origin",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return po.run(cmd) },
 	}
