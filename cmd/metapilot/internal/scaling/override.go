@@ -14,6 +14,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -258,9 +259,14 @@ func exceeds(have, floor *resource.Quantity) bool {
 func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) error {
 	key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
 	tenant := actuator.Tenant{Client: c, Live: c}
+	read := tenant.Read(ctx, key) // Apply fails if the spec changes after this read, so it cannot undo a scale-up.
 	var tc v1alpha1.TenantCluster
-	if err := c.Get(ctx, key, &tc); err != nil {
-		return fmt.Errorf("reading TenantCluster %s: %w", key, err)
+	live, err := read()
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, &tc)
+	}
+	if err != nil {
+		return err
 	}
 	i := slices.IndexFunc(tc.Status.Sizes, func(s v1alpha1.ComponentSize) bool { return s.Name == o.Name })
 	if i < 0 || !sizesAreCurrent(&tc) {
@@ -274,7 +280,7 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 		}
 	}
 	change := actuator.Change{Resources: new(plan.ResourcesOf(size))}
-	if _, err := tenant.Apply(ctx, tenant.Read(ctx, key), o.Name, change); err != nil {
+	if _, err := tenant.Apply(ctx, read, o.Name, change); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "Written to the TenantCluster, without a ScalingRecord or a quota check: %s\n", explain.FormatSize(plan.SizeToAPI(size)))
