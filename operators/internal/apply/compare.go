@@ -19,13 +19,11 @@ func Includes(have, want any) bool {
 	return reflect.DeepEqual(have, want)
 }
 
-// includesAll ignores apiVersion and kind, which cached typed objects lack.
+// includesAll ignores a missing apiVersion or kind, which cached typed objects lack.
 func includesAll(have, want map[string]any) bool {
 	for key, value := range want {
-		if key == "apiVersion" || key == "kind" {
-			continue
-		}
-		if !Includes(have[key], value) {
+		omitted := have[key] == nil && (key == "apiVersion" || key == "kind")
+		if !omitted && !Includes(have[key], value) {
 			return false
 		}
 	}
