@@ -34,8 +34,8 @@ func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 	return model.Proposal{
 		Resource: model.CPU, Value: request * (100 + max(percent, minIncreasePercent)) / 100,
 		Source: "throttling", Signal: since, Pod: pod.Name,
-		Says: fmt.Sprintf("%s has been throttled at its CPU limit of %s for %d%% of the time since %s",
-			pod.Name, model.FormatAmount(model.CPU, o.Size.Limits.CPU), percent, since.UTC().Format(time.TimeOnly)),
+		Says: fmt.Sprintf("%s has been throttled at its CPU limit of %s since %s, now for %d%% of the time",
+			pod.Name, model.FormatAmount(model.CPU, o.Size.Limits.CPU), since.UTC().Format(time.TimeOnly), percent),
 	}
 }
 
