@@ -34,7 +34,8 @@ func (s *Sidecar) reconcile(ctx context.Context) {
 	// A rejected reload may have been applied in part, so each rollback is followed by another reload. There are at
 	// most two rollbacks: one for the user's configuration, and one for generated files.
 	for range 3 {
-		if !s.syncGenerated() || !s.reload(ctx) {
+		rolledBack := s.syncGenerated() && s.reload(ctx)
+		if !rolledBack {
 			return
 		}
 	}
@@ -47,7 +48,7 @@ func (s *Sidecar) requestReload() { s.reloadErr, s.nextReload = errNotLoaded, ti
 func (s *Sidecar) reload(ctx context.Context) bool {
 	err := s.server.reload(ctx) // It may take minutes, so the lock is not held.
 	s.lock.Lock()
-	wasPending := len(s.pending.Backup) > 0
+	canRollBack := len(s.pending.Backup) > 0
 	s.handleReloadResult(err)
 	s.lock.Unlock()
 	if err == nil {
@@ -56,7 +57,7 @@ func (s *Sidecar) reload(ctx context.Context) bool {
 	if !errors.Is(err, errRefused) {
 		return false
 	}
-	if wasPending || s.generated.findRejected(func() error { return s.server.reload(ctx) }) {
+	if canRollBack || s.generated.findRejected(func() error { return s.server.reload(ctx) }) {
 		return true
 	}
 	s.nextReload = time.Now().Add(reloadBackoff)

@@ -21,7 +21,7 @@ func restorable(stored *agentapi.History, keyIDs []string) *plan.History {
 			return s.KeyID != "" && s.KeyID != all[len(all)-1].KeyID
 		}),
 	}
-	for _, chain := range slices.Backward(stored.Chains) {
+	for _, chain := range slices.Backward(stored.Chains) { // The restore window reaches back to an unreadable chain.
 		if unreadable(chain) {
 			break
 		}

@@ -31,10 +31,10 @@ func KubeConfigName(o *build.Object) string {
 	return name
 }
 
-// clusterAddress matches what selects the cluster in a kubeconfig, as opposed to its credentials.
+// clusterAddress matches what selects the cluster in a kubeconfig, and SOPS-encrypted values, which may hide that.
 var clusterAddress = regexp.MustCompile(`\b(server|current-context)"?: *[^\s,}]+|ENC\[[^\]]*`)
 
-// UnsimulatedSettings returns the settings that decide which files an owner gets and where it applies them, but that
+// UnsimulatedSettings returns the settings that decide which files a Flux object reads and where it applies them, but that
 // rendering does not simulate: its Git checkout and its kubeconfig. The keys are descriptions for messages.
 func UnsimulatedSettings(r *build.Repository, o *build.Object) map[string]string {
 	if !build.IsRelease(o) && !build.IsFluxKustomization(o) {

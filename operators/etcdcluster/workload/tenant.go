@@ -38,7 +38,7 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	p, dryRunErr := r.decideForTenant(ctx, t)
 	o := t.outcome(p)
 	err = r.remove(ctx, p.Remove)
-	if err != nil && t.Bootstrapping { // The bootstrap ConfigMap may remain, which lets a member start empty.
+	if err != nil && t.Bootstrapping { // The bootstrap ConfigMap may still exist, so a member could start without data.
 		o.bootstrapped, o.historyDigest = false, ""
 	} else {
 		err = errors.Join(err, r.applyAndRestart(ctx, r.Client, &t.liveSet, p.Apply, p.Restart))
@@ -76,7 +76,7 @@ func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd, p etcdse
 }
 
 // decideForTenant returns a plan whose Apply includes the preflight pod. If a dry run fails, the plan restarts no member,
-// but still scales them: a hibernation or restore must not wait for a webhook on pods.
+// but still sets their number: a hibernation or restore must not wait for a webhook on pods.
 func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcdset.Plan, err error) {
 	if t.statefulSet != nil {
 		t.Refusal, err = r.probeAndCheckAdmission(ctx, &t.liveSet, t.Pods)
@@ -98,7 +98,7 @@ func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcd
 	return p, err
 }
 
-// deleteDedicated deletes a dedicated etcd and its volumes after a rollback. Its tenant then deletes the EtcdCluster.
+// deleteDedicated deletes a dedicated etcd and its volumes once a split is undone. The tenant deletes the EtcdCluster.
 func (r *Reconciler) deleteDedicated(ctx context.Context, t *tenantEtcd) (reconcile.Result, error) {
 	_, err := member.DeleteCluster(ctx, r.Client, t.statefulSet, t.objects)
 	reason, message := etcdset.DeletedReason, "the members and their volumes are deleted"

@@ -24,7 +24,7 @@ const (
 	startTimeout = 5 * time.Minute
 )
 
-// History is what a rollback needs to know about earlier pod templates. The zero value knows none.
+// History is what a rollback needs to know about earlier pod templates. The zero value is an empty history.
 type History struct {
 	// Good is the last template with which all members were ready.
 	Good *corev1.PodTemplateSpec `json:"good,omitempty"`
@@ -58,7 +58,7 @@ func (h History) Annotation() string {
 	return string(raw)
 }
 
-// Rejects reports whether a template has been rolled back. It has passed its preflight, and needs no other.
+// Rejects reports whether a template has been rolled back. Its preflight has passed, and is not repeated.
 func (h History) Rejects(template corev1.PodTemplateSpec) bool {
 	return h.Rejected != nil && h.Rejected.Hash == template.Annotations[HashAnnotation]
 }
@@ -71,7 +71,7 @@ func (w Workload) chooseTemplate(desired *corev1.PodTemplateSpec) (*corev1.PodTe
 	if w.Deployed.Spec == nil && w.SavedHistory.Good != nil && Digest(w.SavedHistory) == w.Cluster.Status.TemplateHistoryDigest {
 		h := w.SavedHistory
 		h.Recreated = w.Now.UTC()
-		return h.Good, h // All members start at once, so none could try the desired template.
+		return h.Good, h // All members start at once, so there is no canary for the desired template.
 	}
 	if desired == nil {
 		return nil, History{}
@@ -93,8 +93,8 @@ func (w Workload) chooseTemplate(desired *corev1.PodTemplateSpec) (*corev1.PodTe
 
 // isResuming reports whether the members are still starting after a hibernation, or in a recreated StatefulSet. Until
 // then a new template would reach several at once. It counts the StatefulSet's own pods, because those of a deleted one
-// stay ready for a moment. The wait ends early if a member fails, or a waking one's pod is refused, since the new
-// template may be the remedy.
+// stay ready for a moment. The wait ends early if a member fails, or admission rejects a pod during a wake-up,
+// since the new template may be the remedy.
 func (w Workload) isResuming() bool {
 	fails := func(p Pod) bool { return p.Hash == w.Deployed.Hash && !p.Terminating && (p.Failing || p.OOMKilled) }
 	since := w.Deployed.History.Recreated

@@ -34,7 +34,7 @@ type Observed struct {
 	Now     time.Time
 	// RetryToken is the value of the reconcile request annotation.
 	RetryToken string
-	// Conflicts are the objects, as "Kind name", that have a name of the cluster's but belong to something else.
+	// Conflicts are the objects, as "Kind name", that have a name that the cluster needs, but another owner.
 	Conflicts []string
 	// Certificates are the existing CAs and certificates, by the name of their Secret.
 	Certificates map[string]Certificate
@@ -56,7 +56,7 @@ type Observed struct {
 	Bootstrap, Budget bool
 	// Backup is the name of an EtcdBackup that has stored data of a cluster with this name.
 	Backup string
-	// Members replaces the health and leadership in Pods, by name.
+	// Members has each member's health and leadership, by name. It takes precedence over Pods.
 	Members map[string]Member
 	// Refusal is why a missing pod is not created, or else why admission would reject the replacement of an outdated one.
 	Refusal string
@@ -86,7 +86,7 @@ type Plan struct {
 	Restart         disruption.Step
 	// Bootstrapped is the new status.bootstrapped. Store it only once the objects in Remove are deleted.
 	Bootstrapped bool
-	// HistoryDigest is that of etcdset.Plan.
+	// HistoryDigest is the new status.templateHistoryDigest.
 	HistoryDigest string
 	// Condition is WorkloadReady.
 	Condition metav1.Condition

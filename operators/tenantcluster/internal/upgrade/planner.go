@@ -70,12 +70,12 @@ func (in Planner) Permitted() render.Input {
 	if !in.upgradable() {
 		return in.Input
 	}
-	u, versions := in.Tenant.Status.Upgrade, in.deployedVersions()
+	u, effective := in.Tenant.Status.Upgrade, in.deployedVersions()
 	if Reached(u, tenant.Etcd) {
-		versions.Etcd = u.To.Etcd
+		effective.Etcd = u.To.Etcd
 	}
 	if Reached(u, tenant.APIServer) {
-		versions.Kubernetes = u.To.Kubernetes
+		effective.Kubernetes = u.To.Kubernetes
 	}
 	if u.InProgress() && u.Phase == v1alpha1.UpgradeAPIServers {
 		in.ControllersVersion = cmp.Or(in.Deployments[tenant.ControllerManager].Version, u.From.Kubernetes)
@@ -83,14 +83,14 @@ func (in Planner) Permitted() render.Input {
 	in.Latest = slices.DeleteFunc(slices.Clone(tenant.Components), func(component string) bool {
 		return !Reached(u, component) || !u.PodTemplates
 	})
-	return in.atVersions(versions)
+	return in.atVersions(effective)
 }
 
 // atVersions returns the inputs with other versions than the spec has. An image or a flag that is meant for the spec's
 // version does not reach a component that runs another.
-func (in Planner) atVersions(versions v1alpha1.UpgradeVersions) render.Input {
+func (in Planner) atVersions(effective v1alpha1.UpgradeVersions) render.Input {
 	requested, t := in.Requested, *in.Requested
-	t.Spec.Version, t.Spec.Etcd.Version = versions.Kubernetes, cmp.Or(versions.Etcd, t.Spec.Etcd.Version)
+	t.Spec.Version, t.Spec.Etcd.Version = effective.Kubernetes, cmp.Or(effective.Etcd, t.Spec.Etcd.Version)
 	in.Tenant = &t
 	for _, component := range tenant.Components {
 		wanted := requested.Spec.Version

@@ -29,9 +29,9 @@ func (in Planner) deployedVersions() v1alpha1.UpgradeVersions {
 
 // runningVersions are the versions that an upgrade starts from. An unfinished rollout does not count.
 func (in Planner) runningVersions() v1alpha1.UpgradeVersions {
-	versions := in.deployedVersions()
-	versions.Kubernetes = cmp.Or(in.Tenant.Status.Version, versions.Kubernetes)
-	return versions
+	running := in.deployedVersions()
+	running.Kubernetes = cmp.Or(in.Tenant.Status.Version, running.Kubernetes)
+	return running
 }
 
 // oldestMinor is the lowest minor version of any Kubernetes component. The skew policy permits one more.
