@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -199,11 +200,7 @@ func pageOf[T any](r *request, all []T) page[T] {
 func (r *request) matcher() func(string) bool {
 	words := strings.Fields(strings.ToLower(r.query.Get("q")))
 	return func(text string) bool {
-		for _, word := range words {
-			if !strings.Contains(text, word) {
-				return false
-			}
-		}
-		return true
+		isMissing := func(word string) bool { return !strings.Contains(text, word) }
+		return !slices.ContainsFunc(words, isMissing)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 )
@@ -133,12 +135,9 @@ func hasTenants(revisions [][]gitops.Cell, region string) bool {
 }
 
 func holdsTenants(c *gitops.Cell) bool {
-	for _, o := range c.Objects {
-		if kind := o.GetKind(); kind == "ClusterScaler" || kind == "TenantCluster" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Objects, func(o *unstructured.Unstructured) bool {
+		return o.GetKind() == "ClusterScaler" || o.GetKind() == "TenantCluster"
+	})
 }
 
 // cellsByNamespace returns one regional cell for each namespace, preferring a cell with tenants.

@@ -1,12 +1,9 @@
 package gitops
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"strings"
@@ -88,14 +85,7 @@ func (g *gitSequence) run(in []byte, args ...string) string {
 	if g.err != nil {
 		return ""
 	}
-	cmd := exec.CommandContext(g.ctx, "git", append([]string{"-C", g.folder}, args...)...)
-	cmd.Env, cmd.Stdin = append(os.Environ(), g.env...), bytes.NewReader(in)
-	out, err := cmd.Output()
-	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = errors.New(string(bytes.TrimSpace(failed.Stderr)))
-	}
-	if err != nil {
-		g.err = fmt.Errorf("git %s in %s: %w", args[0], g.folder, err)
-	}
+	out, err := source.GitWithInput(g.ctx, g.folder, g.env, in, args...)
+	g.err = err
 	return strings.TrimSpace(string(out))
 }

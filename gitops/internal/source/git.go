@@ -98,7 +98,14 @@ func (t *Subtree) changedSince(ctx context.Context, commit string) (names []stri
 
 // Git runs a command in a folder, and returns its output.
 func Git(ctx context.Context, folder string, args ...string) ([]byte, error) {
-	out, err := exec.CommandContext(ctx, "git", append([]string{"-C", folder}, args...)...).Output()
+	return GitWithInput(ctx, folder, nil, nil, args...)
+}
+
+// GitWithInput is Git with additional environment variables and standard input.
+func GitWithInput(ctx context.Context, folder string, env []string, stdin []byte, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", folder}, args...)...)
+	cmd.Env, cmd.Stdin = append(os.Environ(), env...), bytes.NewReader(stdin)
+	out, err := cmd.Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		return nil, fmt.Errorf("git %s in %s: %s", args[0], folder, bytes.TrimSpace(failed.Stderr))
 	}

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/versions"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -113,9 +113,8 @@ func problem(reason, format string, args ...any) agentpod.Problem {
 
 // hasNewerMinor is false if either version is unknown.
 func hasNewerMinor(backup, cluster string) bool {
-	b, backupErr := version.ParseGeneric(backup)
-	c, clusterErr := version.ParseGeneric(cluster)
-	return backupErr == nil && clusterErr == nil && b.Minor() > c.Minor()
+	running := versions.Minor(cluster)
+	return running > 0 && versions.Minor(backup) > running
 }
 
 // Credentials are what decides whose CAs and keys a tenant has after a restore.
