@@ -62,3 +62,10 @@ func TestPrune(t *testing.T) {
 		t.Errorf("got %v, want %v", m, want)
 	}
 }
+
+func TestOnlyAMissingKindIsIgnored(t *testing.T) {
+	want := read(t, "{kind: RoleBinding, subjects: [{kind: Group}]}")
+	if !Includes(read(t, "subjects: [{kind: Group}]"), want) || Includes(read(t, "subjects: [{kind: User}]"), want) {
+		t.Error("a cached object may lack its kind, but a subject of another kind is a difference")
+	}
+}
