@@ -44,7 +44,7 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 		return err
 	}
 	shared := &forecast{
-		Config: c, report: r, owners: rendered.Compare(cellDetails(old), cellDetails(next)),
+		Config: c, report: r, owners: rendered.Compare(gitops.DetailsOf(old), gitops.DetailsOf(next)),
 		matches: snapshotMatches{}, tenants: tenantKeys(slices.Concat(old, next)), unrendered: map[string]string{},
 		nodeGroups: map[string][]v1alpha1.ReportNodeGroup{},
 	}

@@ -184,19 +184,10 @@ func newInventory() *inventory {
 	return &inventory{tenants: map[objectKey]*v1alpha1.TenantCluster{}, objects: map[string]*unstructured.Unstructured{}}
 }
 
-// cellDetails returns, for each cell, who applies its objects and which of its parts could not be rendered.
-func cellDetails(cells []gitops.Cell) []*rendered.Cell {
-	all := make([]*rendered.Cell, len(cells))
-	for i := range cells {
-		all[i] = cells[i].Details()
-	}
-	return all
-}
-
 // metapilotObjects returns the definitions of each object. There are several if meta clusters share a cell.
 func metapilotObjects(cells []gitops.Cell) map[string][]*rendered.Object {
 	all := map[string][]*rendered.Object{}
-	for _, c := range cellDetails(cells) {
+	for _, c := range gitops.DetailsOf(cells) {
 		for _, o := range c.Objects {
 			if o.IsMetapilot() {
 				all[o.String()] = append(all[o.String()], o)

@@ -73,10 +73,10 @@ func (c *Comparison) alignSettings() {
 // objectsMissingFrom returns the Metapilot objects that a root folder (Scopes[0]) applies only in the full rendering.
 func objectsMissingFrom(partial, full *Fleet) (missing []string) {
 	visible := map[[2]string]bool{}
-	for _, o := range rendered.Objects(detailsOf(partial.Cells)) {
+	for _, o := range rendered.Objects(DetailsOf(partial.Cells)) {
 		visible[[2]string{o.Scopes[0], o.Key}] = true
 	}
-	for _, o := range rendered.Objects(detailsOf(full.Cells)) {
+	for _, o := range rendered.Objects(DetailsOf(full.Cells)) {
 		if o.IsMetapilot() && !visible[[2]string{o.Scopes[0], o.Key}] {
 			missing = append(missing, o.String())
 		}

@@ -30,7 +30,7 @@ type Change struct {
 func Diff(before, after *Fleet) (all []Change) {
 	aligned := after.CompareWith(before)
 	before, after = aligned.Before, aligned.After
-	comparison := rendered.Compare(detailsOf(before.Cells), detailsOf(after.Cells))
+	comparison := rendered.Compare(DetailsOf(before.Cells), DetailsOf(after.Cells))
 	old, next := map[string]Cell{}, map[string]Cell{}
 	for _, c := range before.Cells {
 		old[c.Name] = c

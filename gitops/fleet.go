@@ -45,7 +45,8 @@ func (c *Cell) Details() *rendered.Cell {
 	return rendered.CellWithoutOwners(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
 }
 
-func detailsOf(cells []Cell) []*rendered.Cell {
+// DetailsOf returns the Details of each cell.
+func DetailsOf(cells []Cell) []*rendered.Cell {
 	all := make([]*rendered.Cell, len(cells))
 	for i := range cells {
 		all[i] = cells[i].Details()

@@ -142,7 +142,7 @@ func (r *renderer) renderCells(builders []*cellBuilder) {
 // or errors is dropped, and the first cell with content takes over its unrendered parts (Gaps).
 func (r *renderer) fleetOf(builders []*cellBuilder) *Fleet {
 	f := &Fleet{Warnings: append(r.warnings, r.unsetVariablesWarning()...), repo: r}
-	f.graph = review.NewDependencyGraph(r.Repository, func() []*rendered.Cell { return detailsOf(f.Cells) })
+	f.graph = review.NewDependencyGraph(r.Repository, func() []*rendered.Cell { return DetailsOf(f.Cells) })
 	hasContent := func(b *cellBuilder) bool { return len(b.Objects) > 0 || b.Err != nil }
 	first := max(0, slices.IndexFunc(builders, hasContent))
 	for i, b := range builders {

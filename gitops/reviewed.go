@@ -34,8 +34,8 @@ func (c *Comparison) Review(ctx context.Context) (*ReviewedChange, error) {
 	unapplied := renderUnapplied([2]*Fleet{before, after}, changed) // Changed files that nothing is known to apply.
 	revisionOf := func(applied, unapplied *Fleet) review.Revision {
 		return review.Revision{
-			DependencyGraph: applied.graph, Applied: detailsOf(applied.Cells),
-			Unapplied: detailsOf(unapplied.Cells), UnappliedRepo: unapplied.repo.Repository,
+			DependencyGraph: applied.graph, Applied: DetailsOf(applied.Cells),
+			Unapplied: DetailsOf(unapplied.Cells), UnappliedRepo: unapplied.repo.Repository,
 		}
 	}
 	v := &ReviewedChange{

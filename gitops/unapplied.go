@@ -120,15 +120,15 @@ func filterUnapplied(unapplied, applied [2]*Fleet) {
 
 func countObjects(f *Fleet) map[string]int {
 	counts := map[string]int{}
-	for _, o := range rendered.Objects(detailsOf(f.Cells)) {
+	for _, o := range rendered.Objects(DetailsOf(f.Cells)) {
 		counts[o.Key]++
 	}
 	return counts
 }
 
 func deletesNamespace(before, after *Fleet) bool {
-	old := detailsOf(before.Cells)
-	comparison := rendered.Compare(old, detailsOf(after.Cells))
+	old := DetailsOf(before.Cells)
+	comparison := rendered.Compare(old, DetailsOf(after.Cells))
 	return slices.ContainsFunc(rendered.Objects(old), func(o *rendered.Object) bool {
 		return o.GetKind() == "Namespace" && comparison.DeletionReason(o) != ""
 	})
@@ -149,11 +149,11 @@ func mergeCells(applied, unapplied []Cell) []Cell {
 // inferOwners sets the owner of each unapplied object whose file exactly one unrendered Flux Kustomization deploys.
 // That Kustomization's settings then decide whether the object is pruned.
 func inferOwners(unapplied, applied *Fleet) {
-	objects, owners := rendered.Objects(detailsOf(unapplied.Cells)), map[string][]*rendered.Object{}
+	objects, owners := rendered.Objects(DetailsOf(unapplied.Cells)), map[string][]*rendered.Object{}
 	if len(objects) == 0 {
 		return
 	}
-	for _, c := range detailsOf(applied.Cells) {
+	for _, c := range DetailsOf(applied.Cells) {
 		for _, part := range c.Gaps {
 			for _, name := range applied.graph.Inputs(part.Deploys...) {
 				owners[name] = append(owners[name], part.Owner)
