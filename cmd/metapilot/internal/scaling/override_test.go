@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"sync"
@@ -57,8 +58,7 @@ func TestDirectOverrideDoesNotUndoAScaleUp(t *testing.T) {
 	scaleUp := sync.OnceValue(func() error { return override(c, "4Gi") })
 	racing := interceptor.NewClient(c, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
-			defer scaleUp()
-			return c.Get(ctx, key, o)
+			return errors.Join(c.Get(ctx, key, o), scaleUp())
 		},
 	})
 	if err := override(racing, "1Gi"); !apierrors.IsConflict(err) {
