@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -47,7 +48,9 @@ func TestDirectOverrideDoesNotUndoAScaleUp(t *testing.T) {
 	c, err := client.NewWithWatch(env.Config, client.Options{Scheme: scheme})
 	require.NoError(t, err)
 	meta := metav1.ObjectMeta{Namespace: "default", Name: "demo"}
-	tc := &v1alpha1.TenantCluster{ObjectMeta: meta, Spec: v1alpha1.TenantClusterSpec{Version: "v1.36.3"}}
+	tc := &unstructured.Unstructured{}
+	require.NoError(t, tc.UnmarshalJSON([]byte(`{"apiVersion": "metapilot.io/v1alpha1", "kind": "TenantCluster",
+		"metadata": {"namespace": "default", "name": "demo"}, "spec": {"version": "v1.36.3"}}`)))
 	require.NoError(t, c.Create(t.Context(), tc))
 	require.NoError(t, c.Status().Patch(t.Context(), tc, client.RawPatch(client.Merge.Type(), []byte(`{"status": {"observedGeneration": 1,
 		"sizes": [{"name": "etcd", "replicas": 1, "size": {"requests": {"cpu": "50m", "memory": "96Mi"}, "limits": {"memory": "512Mi"}}}]}}`))))
