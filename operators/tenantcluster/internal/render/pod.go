@@ -112,14 +112,16 @@ func (in Input) unhashedTemplate(p podSettings, r Revision) (corev1.PodTemplateS
 	}
 	t.Spec.TerminationGracePeriodSeconds = &p.graceSeconds
 	t.Spec.Containers = []corev1.Container{in.container(p, r, image, &t.Spec)}
-	if r >= RevisionWorkers {
-		applyRevisionWorkers(&t.Spec.Containers[0])
+	if r >= RevisionPlatforms {
+		applyRevisionPlatforms(&t.Spec.Containers[0])
 	}
-	if p.component == tenant.Etcd && r >= RevisionWorkers {
+	if p.component == tenant.Etcd && r >= RevisionEtcdFleet {
 		zones := podspec.SpreadOver(corev1.LabelTopologyZone, "", tenant.Selector(p.name), false)
 		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, zones)
 		forbidEmptyStart(in.Tenant, p.name, &t)
-		podspec.Avoid(&t.Spec, tenant.Selector(p.name), corev1.LabelHostname)
+		if r >= RevisionWorkers {
+			podspec.Avoid(&t.Spec, tenant.Selector(p.name), corev1.LabelHostname)
+		}
 		if r >= RevisionIntegrity {
 			t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdset.LivenessPath
 		}
@@ -183,8 +185,8 @@ func configMapVolume(name, configMap string) corev1.Volume {
 	}}}
 }
 
-// applyRevisionWorkers adds what RevisionWorkers changes in a container: a capability, error logs and probe timeouts.
-func applyRevisionWorkers(c *corev1.Container) {
+// applyRevisionPlatforms adds what RevisionPlatforms changes in a container: a capability, error logs and probe timeouts.
+func applyRevisionPlatforms(c *corev1.Container) {
 	if c.Name == tenant.APIServer {
 		// The official binary has this file capability, and Linux refuses to execute it outside the bounding set.
 		c.SecurityContext.Capabilities.Add = []corev1.Capability{"NET_BIND_SERVICE"}
@@ -226,14 +228,14 @@ func (in Input) completePod(component string, r Revision, t *corev1.PodTemplateS
 		}
 	}
 	metadata.AddToPod(in.Tenant, component, &t.ObjectMeta)
-	if component != tenant.Etcd && r >= RevisionIntegrity {
+	if component != tenant.Etcd && r >= RevisionEviction {
 		allowEviction(t)
 	}
 	return nil
 }
 
 func (in Input) completeAPIServer(r Revision, t *corev1.PodTemplateSpec) error {
-	if r >= RevisionIntegrity {
+	if r >= RevisionEviction {
 		t.Spec.TerminationGracePeriodSeconds = new(gracePeriod(t.Spec.Containers[0].Args))
 	}
 	for _, gate := range cmp.Or(in.Tenant.Spec.Expose.Rollout, &v1alpha1.ExposeRollout{}).ReadinessGates {

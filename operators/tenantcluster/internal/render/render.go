@@ -71,15 +71,19 @@ type Revision int
 const (
 	// RevisionInitial is that of the first release.
 	RevisionInitial Revision = iota + 1
-	// RevisionWorkers adds NET_BIND_SERVICE for kube-apiserver, longer probe timeouts, termination messages from logs,
-	// and the operator's per-component images, pull secrets and user ID switch. It spreads etcd over zones and nodes,
-	// and has no member list in etcd's template. It allows privileged pods, leaves the endpoint of an exposed tenant to
-	// the operator, merges list flags, and escapes variables in users' flags.
+	// RevisionPlatforms adds NET_BIND_SERVICE for kube-apiserver, longer probe timeouts, termination messages from
+	// logs, and the operator's per-component images, pull secrets and user ID switch.
+	RevisionPlatforms
+	// RevisionEtcdFleet spreads etcd over zones, and has no member list in etcd's template.
+	RevisionEtcdFleet
+	// RevisionWorkers allows privileged pods, and leaves the endpoint of an exposed tenant to the operator. It
+	// merges list flags, escapes variables in users' flags, and keeps etcd members apart on nodes without a zone.
 	RevisionWorkers
 	// RevisionIntegrity mounts the cluster CA and the service account key from Secrets that are named after their
 	// content also without a rotation. etcd compares its members at each compaction, and is alive while it defragments.
-	// cluster-autoscaler may evict stateless pods, and an API server's grace period follows from its flags.
 	RevisionIntegrity
+	// RevisionEviction lets cluster-autoscaler evict stateless pods, and derives an API server's grace period from its flags.
+	RevisionEviction
 	// RevisionIdle has slower probes, Leases and progress notifications, serving certificates for the controllers, Go
 	// runtime settings by size, and stateless pods that leave a lost node soon.
 	RevisionIdle
@@ -145,11 +149,11 @@ func (in Input) withDeployedSidecars(component string) (_ Input, last Revision) 
 	return in, last
 }
 
-// releasedTemplate renders an older revision, and reports whether it has the given hash. Before RevisionWorkers,
+// releasedTemplate renders an older revision, and reports whether it has the given hash. Before RevisionEtcdFleet,
 // etcd's hash covered the initial number of members, so both 1 and 3 are tried. Such a template gets forbidEmptyStart
 // after hashing: running pods are not replaced, but no new pod can bootstrap an empty cluster.
 func (in Input) releasedTemplate(component string, r Revision, hash string) (corev1.PodTemplateSpec, bool) {
-	if !tenant.IsEtcd(component) || r >= RevisionWorkers {
+	if !tenant.IsEtcd(component) || r >= RevisionEtcdFleet {
 		t, err := in.TemplateAt(component, r)
 		return t, err == nil && t.Annotations[etcdset.HashAnnotation] == hash
 	}
@@ -168,7 +172,7 @@ func (in Input) releasedTemplate(component string, r Revision, hash string) (cor
 // TemplateAt is the pod template of a component in a revision, with its hash. A dedicated etcd has the hash that it
 // would have under the main one's name.
 func (in Input) TemplateAt(component string, r Revision) (corev1.PodTemplateSpec, error) {
-	if r < RevisionWorkers { // RevisionInitial ignores these settings, so setting them restarts no pod.
+	if r < RevisionPlatforms { // RevisionInitial ignores these settings, so setting them restarts no pod.
 		in.Config.PullSecrets, in.Config.OmitUserIDs, in.Config.Images.sharedOnly = nil, false, true
 	}
 	p := podSettingsOf[tenant.KindOf(component)]

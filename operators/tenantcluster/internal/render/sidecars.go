@@ -76,7 +76,7 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 		LivenessProbe:  health.httpGet("/api-gateway/healthz", 10, 60),
 		ReadinessProbe: health.httpGet("/api-gateway/healthz", 2, 6),
 	}
-	applyRevisionWorkers(&container)
+	applyRevisionPlatforms(&container)
 	return container
 }
 
