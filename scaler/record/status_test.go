@@ -350,8 +350,8 @@ func TestExpiredRecords(t *testing.T) {
 		"and so are steps down":                         {"etcd 0, etcd 1, etcd 2 Down, etcd 3 Down, etcd 25 Down", 1, "etcd 1, etcd 25 Down"},
 		"the newest step down stays":                    {"etcd 0, etcd 90 Down", 1, ""},
 		"a server that was added stays until its check": {"etcd 1, etcd 2, etcd 3 Add, etcd 4", 2, "etcd 4"},
-		"and no longer":                                 {"etcd 1, etcd 2, etcd 3 Checked", 2, "etcd 3 Checked"},
-		"of several the last one":                       {"etcd 1, etcd 2, etcd 3 Add, etcd 4 Add", 2, "etcd 4 Add"},
+		"and no longer":                                 {"etcd 1, etcd 2, etcd 24 Checked", 2, "etcd 24 Checked"},
+		"of several the last one":                       {"etcd 1, etcd 2, etcd 24 Add, etcd 25 Add", 2, "etcd 25 Add"},
 		"one that did not help is remembered":           {"etcd 1, etcd 30, etcd 31 Away, etcd 32, etcd 33 Checked, etcd 34 Checked", 1, "etcd 30, etcd 32, etcd 34 Checked"},
 	} {
 		t.Run(name, func(t *testing.T) {
