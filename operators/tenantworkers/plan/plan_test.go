@@ -111,3 +111,14 @@ func TestHealth(t *testing.T) {
 		}
 	}
 }
+
+func TestMinor(t *testing.T) {
+	for version, want := range map[string]int{
+		"v1.36.3": 36, "v1.36.3-eks": 36, "v1.36": 36,
+		"1.36.3": 0, "v2.5.0": 0, "v0.36.5": 0, " v1.36.3": 0, "v1.36-eks": 0, "v1.": 0, "36": 0, "": 0,
+	} {
+		if got := Minor(version); got != want {
+			t.Errorf("Minor(%q) = %d, want %d", version, got, want)
+		}
+	}
+}

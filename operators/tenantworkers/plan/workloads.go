@@ -2,10 +2,11 @@ package plan
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
-	"github.com/metapilot/metapilot/operators/internal/versions"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -112,6 +113,13 @@ func previousImage(t *v1alpha1.TenantCluster, name string) string {
 }
 
 // Minor returns the minor version of a Kubernetes version such as v1.36.3-eks, or 0 if it has none.
+// The version must start with "v1.".
 func Minor(version string) int {
-	return versions.Minor(version)
+	rest, found := strings.CutPrefix(version, "v1.")
+	text, _, _ := strings.Cut(rest, ".")
+	minor, err := strconv.Atoi(text)
+	if !found || err != nil {
+		return 0
+	}
+	return minor
 }
