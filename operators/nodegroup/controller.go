@@ -21,7 +21,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
 	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
@@ -108,21 +107,14 @@ func (r *Reconciler) observe(ctx context.Context, groups []v1alpha1.NodeGroup) (
 	if err := r.Client.List(ctx, &scalers, client.UnsafeDisableDeepCopy); err != nil {
 		return obs, fmt.Errorf("listing ClusterScalers: %w", err)
 	}
+	var csiNodes storagev1.CSINodeList
+	if err := r.Cluster.List(ctx, &csiNodes, client.UnsafeDisableDeepCopy); err != nil {
+		return obs, fmt.Errorf("listing CSINodes: %w", err)
+	}
 	obs.Operations, obs.Scalers = operations.Items, scalers.Items
-	obs.Cluster, err = r.readCluster(ctx)
+	obs.Cluster, err = nodesnapshot.Read(ctx, r.Cluster, r.Client)
+	obs.Cluster.CSINodes = nodesnapshot.Pointers(csiNodes.Items)
 	obs.Usage = r.usage.read(ctx, r.Clock.Now(), groups, &obs.Cluster)
 	obs.Now = r.Clock.Now()
 	return obs, err
-}
-
-func (r *Reconciler) readCluster(ctx context.Context) (nodeplan.Snapshot, error) {
-	var csiNodes storagev1.CSINodeList
-	if err := r.Cluster.List(ctx, &csiNodes, client.UnsafeDisableDeepCopy); err != nil {
-		return nodeplan.Snapshot{}, fmt.Errorf("listing CSINodes: %w", err)
-	}
-	cluster, err := nodesnapshot.Read(ctx, r.Cluster, r.Client)
-	for i := range csiNodes.Items {
-		cluster.CSINodes = append(cluster.CSINodes, &csiNodes.Items[i])
-	}
-	return cluster, err
 }
