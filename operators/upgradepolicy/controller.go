@@ -53,7 +53,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 
 func enqueueNamespace(delay time.Duration) handler.Funcs {
 	add := func(o client.Object, q queue) {
-		q.AddAfter(reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace()}}, delay)
+		q.AddAfter(watches.Request(o.GetNamespace(), ""), delay)
 	}
 	return handler.Funcs{
 		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { add(e.Object, q) },

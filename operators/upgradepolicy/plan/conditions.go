@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/units"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // Reasons of an UpgradePolicy's conditions.
@@ -36,10 +37,8 @@ func (b *budget) conditions() []metav1.Condition {
 		return notReady(v1alpha1.StalledCondition, state.reason, state.message)
 	}
 	if b.status.Waiting == 0 && b.status.Upgrading == 0 {
-		return []metav1.Condition{{
-			Type: v1alpha1.ReadyCondition, Status: metav1.ConditionTrue, Reason: cmp.Or(state.reason, reasonIdle),
-			Message: fmt.Sprintf("none of %d tenants waits for an upgrade", b.status.Tenants),
-		}}
+		message := fmt.Sprintf("none of %d tenants waits for an upgrade", b.status.Tenants)
+		return phase.Succeed(cmp.Or(state.reason, reasonIdle), message).Conditions()
 	}
 	var parts []string
 	reason := reasonWaitingForTenants
