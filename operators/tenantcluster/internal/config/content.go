@@ -61,8 +61,7 @@ func contentFault(in Component, flag string, f MountedFile) tenant.Fault {
 	if !checked {
 		return tenant.Fault{}
 	}
-	version := in.Version
-	accepted := Minors[nearestSeries(version)].ConfigVersions[format.kind]
+	accepted := Minors[nearestSeries(in.Version)].ConfigVersions[format.kind]
 	content, _ := f.content(in)
 	var file configFile
 	var problem string
@@ -74,7 +73,7 @@ func contentFault(in Component, flag string, f MountedFile) tenant.Fault {
 	case file.Kind != format.kind:
 		problem = fmt.Sprintf("is not what --%s reads; use kind %s", flag, format.kind)
 	case !slices.Contains(accepted, file.APIVersion):
-		problem = fmt.Sprintf("has an apiVersion that %s %s does not read; use %s", in.Name, version, accepted[0])
+		problem = fmt.Sprintf("has an apiVersion that %s %s does not read; use %s", in.Name, in.Version, accepted[0])
 	default:
 		problem = format.check(file)
 	}

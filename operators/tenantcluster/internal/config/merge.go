@@ -37,9 +37,8 @@ func (f Values) Last(name string) string {
 func (f Values) Entries(name string) []string { return cmdline.SplitEntries(f[name]...) }
 
 func (f Values) args() (args []string) {
-	names := tenant.SortedKeys(f)
 	// Sort by "name=", because the hashes of deployed pod templates depend on this order.
-	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+"=", b+"=") })
+	names := slices.SortedFunc(maps.Keys(f), func(a, b string) int { return strings.Compare(a+"=", b+"=") })
 	for _, name := range names {
 		for _, value := range f[name] {
 			args = append(args, "--"+name+"="+value)

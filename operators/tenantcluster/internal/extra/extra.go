@@ -223,7 +223,7 @@ func workingRetiredPlugins(keys credential.Input, seen State) (names []string) {
 		return nil
 	}
 	for _, key := range keys.Keyring.Encryption.Keys {
-		sidecar := auxiliary.Extra(v1alpha1.ExtraComponent{Name: key.Plugin, Sidecar: true}).Name
+		sidecar := auxiliary.ExtraSidecar(key.Plugin).Name
 		if slices.ContainsFunc(seen.sidecarsNamed(sidecar), func(p podstate.Pod) bool { return p.Ready }) {
 			names = append(names, key.Plugin)
 		}

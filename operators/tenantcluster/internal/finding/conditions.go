@@ -123,7 +123,7 @@ func (in Input) ComponentsHealthy() metav1.Condition {
 
 // OptionalConditions returns the conditions that are absent from the status until they have been False once.
 func (in Input) OptionalConditions() []metav1.Condition {
-	return slices.Concat(in.proberAdmitted(), in.inspectedConditions(), in.etcdFeaturesHealthy())
+	return slices.Concat(in.proberAdmitted(), in.inspectedConditions())
 }
 
 // proberAdmitted returns ProberAdmitted once granting the cluster-scaler's prober access has failed, and after that.
@@ -149,6 +149,7 @@ func (in Input) inspectedConditions() (all []metav1.Condition) {
 		{in.podsAdmitted(), inspected}, {in.issuersReachable(), inspected},
 		{in.retiredCAsRemoved(), in.Findings.TrustCurrent || in.Findings.TrustError != ""},
 		{in.canaryAdmitted(), in.Probed && in.CanaryFault == ""},
+		{in.etcdFeaturesHealthy(), true},
 	} {
 		switch last := tenant.FindCondition(stored, c.Type); {
 		case last == nil && (!c.known || c.Status == metav1.ConditionTrue): // It has never been False: omit it.
@@ -272,7 +273,7 @@ func (in Input) Fault() tenant.Fault {
 }
 
 // etcdFeaturesHealthy repeats the failing backups and inspections of the tenant's EtcdClusters.
-func (in Input) etcdFeaturesHealthy() []metav1.Condition {
+func (in Input) etcdFeaturesHealthy() metav1.Condition {
 	var failing []string
 	for _, e := range in.Etcds {
 		for _, f := range e.Status().Features {
@@ -281,11 +282,8 @@ func (in Input) etcdFeaturesHealthy() []metav1.Condition {
 			}
 		}
 	}
-	switch {
-	case len(failing) > 0:
-		return []metav1.Condition{tenant.ConditionFalse(v1alpha1.EtcdFeaturesHealthyCondition, "Failing", strings.Join(failing, "; "))}
-	case tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.EtcdFeaturesHealthyCondition) != nil:
-		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.EtcdFeaturesHealthyCondition, "Healthy", "no backup or inspection is failing")}
+	if len(failing) > 0 {
+		return tenant.ConditionFalse(v1alpha1.EtcdFeaturesHealthyCondition, "Failing", strings.Join(failing, "; "))
 	}
-	return nil
+	return tenant.ConditionTrue(v1alpha1.EtcdFeaturesHealthyCondition, "Healthy", "no backup or inspection is failing")
 }

@@ -83,9 +83,9 @@ func Read(ctx context.Context, servers []kubernetes.Interface) (Activity, error)
 	return Activity{Digest: fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(all, "\n"))))}, nil
 }
 
-// DeleteFlowSchema removes the FlowSchema that Read has created in the tenant.
-func DeleteFlowSchema(ctx context.Context, server kubernetes.Interface) error {
-	return client.IgnoreNotFound(server.FlowcontrolV1().FlowSchemas().Delete(ctx, flowSchema, metav1.DeleteOptions{}))
+// deleteFlowSchema removes the FlowSchema that Read has created in the tenant.
+func deleteFlowSchema(ctx context.Context, servers []kubernetes.Interface) error {
+	return client.IgnoreNotFound(servers[0].FlowcontrolV1().FlowSchemas().Delete(ctx, flowSchema, metav1.DeleteOptions{}))
 }
 
 // userCounters returns the server's start time and the series that count users' requests, as they were written.

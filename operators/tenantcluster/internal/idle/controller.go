@@ -107,11 +107,8 @@ func isAvailable(tc *v1alpha1.TenantCluster) bool {
 
 // stopWatchingIdle keeps status.idle until the FlowSchema is deleted, which needs a tenant that serves.
 func (r *Reconciler) stopWatchingIdle(ctx context.Context, tc *v1alpha1.TenantCluster) (wait time.Duration, err error) {
-	cleanUp := func(ctx context.Context, servers []kubernetes.Interface) error {
-		return DeleteFlowSchema(ctx, servers[0])
-	}
 	var next *v1alpha1.IdleStatus
-	if !isAvailable(tc) || r.withAPIServers(ctx, tc, cleanUp) != nil {
+	if !isAvailable(tc) || r.withAPIServers(ctx, tc, deleteFlowSchema) != nil {
 		next, wait = &v1alpha1.IdleStatus{Message: "idleAfter is unset, and its FlowSchema has yet to be deleted"}, time.Minute
 	}
 	return wait, status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) { latest.Status.Idle = next })

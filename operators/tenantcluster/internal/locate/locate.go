@@ -161,10 +161,8 @@ func adoptedIdentity(t *v1alpha1.TenantCluster, e Evidence, namespace string) *v
 			digests[name] = cmp.Or(digests[name], digest)
 		}
 	}
-	adopted := &v1alpha1.TenantIdentity{Namespace: namespace, Credentials: digests, Etcd: RecordedEtcdIdentity(t)}
-	if t.Spec.Identity != nil {
-		adopted.DedicatedEtcds = t.Spec.Identity.DedicatedEtcds
-	}
+	adopted := cmp.Or(t.Spec.Identity.DeepCopy(), &v1alpha1.TenantIdentity{})
+	adopted.Namespace, adopted.Credentials = namespace, digests
 	return adopted
 }
 

@@ -105,13 +105,17 @@ func (in Input) etcdFlags(name string, r Revision) etcdflags.Member {
 // apiServerIdentity are the flags that tie API servers to their tenant.
 func (in Input) apiServerIdentity() config.Flags {
 	t := in.Tenant
-	return apiServerTrust().Add(serviceAccountFlags(t)).Add(config.Flags{
+	return apiServerTrust().Add(config.Flags{
 		"advertise-address":           in.Exposure.Address,
 		"secure-port":                 fmt.Sprint(tenant.APIPort),
 		"service-cluster-ip-range":    v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs),
 		"authorization-mode":          "Node,RBAC",
 		"enable-admission-plugins":    "NodeRestriction",
 		"enable-bootstrap-token-auth": "true",
+
+		"service-account-issuer":           config.DefaultIssuer(t),
+		"service-account-key-file":         path.Join(tenant.PKIFolder, credential.ServiceAccount, "sa.pub"),
+		"service-account-signing-key-file": path.Join(tenant.PKIFolder, credential.ServiceAccount, "sa.key"),
 	})
 }
 
@@ -138,21 +142,13 @@ func frontFlags() config.Flags {
 	}
 }
 
-func serviceAccountFlags(t *v1alpha1.TenantCluster) config.Flags {
-	return config.Flags{
-		"service-account-issuer":           config.DefaultIssuer(t),
-		"service-account-key-file":         path.Join(tenant.PKIFolder, credential.ServiceAccount, "sa.pub"),
-		"service-account-signing-key-file": path.Join(tenant.PKIFolder, credential.ServiceAccount, "sa.key"),
-	}
-}
-
 func controllerFlags(t *v1alpha1.TenantCluster) config.Flags {
 	return kubeconfigFlags().Add(config.Flags{
 		"secure-port":                      fmt.Sprint(tenant.ControllerPort),
 		"client-ca-file":                   tenant.CAFile(credential.ControllerIdentity),
 		"cluster-name":                     t.Name,
-		"cluster-signing-cert-file":        path.Join(tenant.PKIFolder, credential.CA, "tls.crt"),
-		"cluster-signing-key-file":         path.Join(tenant.PKIFolder, credential.CA, "tls.key"),
+		"cluster-signing-cert-file":        tenant.CertFile(credential.CA),
+		"cluster-signing-key-file":         tenant.KeyFile(credential.CA),
 		"root-ca-file":                     tenant.CAFile(credential.ControllerIdentity),
 		"service-account-private-key-file": path.Join(tenant.PKIFolder, credential.ServiceAccount, "sa.key"),
 		"use-service-account-credentials":  "true",

@@ -257,10 +257,8 @@ var shutdownSteps = map[string]float64{
 func gracePeriod(args []string) int64 {
 	flags, total := config.ParseArgs(args), float64(exitSeconds)
 	for name, seconds := range shutdownSteps {
-		for _, value := range flags[name] {
-			if d, err := time.ParseDuration(value); err == nil {
-				seconds = max(0, math.Ceil(d.Seconds()))
-			}
+		if d, err := time.ParseDuration(flags.Last(name)); err == nil {
+			seconds = max(0, math.Ceil(d.Seconds()))
 		}
 		total += seconds
 	}
