@@ -130,8 +130,8 @@ func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) 
 
 // earlierSizes are the candidates for a fallback, best first: what pods have, the previously stored size, the preset.
 func (c *sizedComponent) earlierSizes() (all []plan.Size) {
-	for i := range c.pods {
-		if container := podresize.Container(&c.pods[i], c.container); container != nil {
+	for _, pod := range c.pods {
+		if container := podresize.Container(pod, c.container); container != nil {
 			size := sizeOf(container.Resources)
 			if c.stored.Size.Limits.CPU.IsZero() { // It is a default that admission adds.
 				size.Limits.CPU = resource.Quantity{}
@@ -152,11 +152,7 @@ func (s *Sizer) dryRunSize(ctx context.Context, c *sizedComponent, size plan.Siz
 	if refusal := c.exceedsNode(); refusal != "" && size.Equal(c.desired) {
 		return refusal, nil
 	}
-	var pods []*corev1.Pod
-	for i := range c.pods {
-		pods = append(pods, &c.pods[i])
-	}
-	replicas := c.replicas
+	pods, replicas := c.pods, c.replicas
 	if !plan.IsEtcd(c.name) {
 		replicas = max(1, min(replicas, c.activePods())) // Ignore missing pods, so that they do not shrink the others.
 		if s.StoreOnly && len(pods) > 0 && size.Equal(c.desired) && !size.Equal(c.stored.Size) {
@@ -171,7 +167,7 @@ func (s *Sizer) dryRunSize(ctx context.Context, c *sizedComponent, size plan.Siz
 // is remembered until a pod has the size.
 func (c *sizedComponent) exceedsNode() string {
 	known := c.podRefusals()
-	applied := slices.ContainsFunc(c.pods, func(pod corev1.Pod) bool { return hasSize(&pod, c.container, c.desired) })
+	applied := slices.ContainsFunc(c.pods, func(pod *corev1.Pod) bool { return hasSize(pod, c.container, c.desired) })
 	if c.stored.Refusal != nil && !applied {
 		known = append(known, c.stored.Refusal.Message)
 	}
@@ -227,8 +223,7 @@ func (s *Sizer) checkOverride(ctx context.Context, c *sizedComponent) error {
 
 func (c *sizedComponent) createdWithOtherSize() *corev1.Pod {
 	r := c.replacement()
-	for i := range c.pods {
-		pod := &c.pods[i]
+	for _, pod := range c.pods {
 		if untouched := pod.Generation <= 1; untouched && r.Covers(pod) && !hasSize(pod, c.container, c.stored.Size) {
 			return pod
 		}

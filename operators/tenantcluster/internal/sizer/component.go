@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -39,7 +38,7 @@ type sizedComponent struct {
 	stored plan.StoredSize // the size that new pods get
 	boosts []v1alpha1.Boost
 	owner  client.Object // the Deployment or StatefulSet; nil before it exists
-	pods   []corev1.Pod  // shared with the cache; without finished pods
+	pods   []*corev1.Pod // shared with the cache; without finished pods
 	// etcdCluster is set for etcd, if the tenant has one.
 	etcdCluster *v1alpha1.EtcdCluster
 
@@ -66,7 +65,11 @@ func (c *sizedComponent) readPods(ctx context.Context, reader client.Reader) err
 	var list corev1.PodList
 	err := reader.List(ctx, &list,
 		client.InNamespace(c.workload.Namespace), client.MatchingLabels(c.selector), client.UnsafeDisableDeepCopy)
-	c.pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return nodefit.IsFinished(&pod) })
+	for i := range list.Items {
+		if pod := &list.Items[i]; !nodefit.IsFinished(pod) {
+			c.pods = append(c.pods, pod)
+		}
+	}
 	return err
 }
 
@@ -97,8 +100,8 @@ func (c *sizedComponent) requeue(after time.Duration) {
 
 // activePods counts the pods that are not terminating.
 func (c *sizedComponent) activePods() (n int) {
-	for i := range c.pods {
-		if c.pods[i].DeletionTimestamp.IsZero() {
+	for _, pod := range c.pods {
+		if pod.DeletionTimestamp.IsZero() {
 			n++
 		}
 	}

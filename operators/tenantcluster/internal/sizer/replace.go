@@ -32,8 +32,8 @@ func (s *Sizer) replace(
 		return nil
 	}
 	r, now := c.replacement(), s.Clock.Now()
-	for i := range c.pods {
-		errs = errors.Join(errs, podresize.Expedite(ctx, s.Client, &c.pods[i], r, now))
+	for _, pod := range c.pods {
+		errs = errors.Join(errs, podresize.Expedite(ctx, s.Client, pod, r, now))
 	}
 	if s.StoreOnly || c.sizedByTemplate || !c.stored.Size.Equal(c.desired) {
 		return errors.Join(errs, s.reportRefusal(ctx, c))
@@ -86,8 +86,7 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (errs erro
 		return nil
 	}
 	r := podresize.Replacement{Container: c.container, Size: c.desired.Requirements()}
-	for i := range c.pods {
-		pod := &c.pods[i]
+	for _, pod := range c.pods {
 		if c.progress[pod.Name].Step == podresize.Recreate || s.StoreOnly && !hasSize(pod, c.container, c.desired) {
 			errs = errors.Join(errs, podresize.RefuseReplacement(ctx, s.Client, pod, r, refusal, s.Clock.Now()))
 		}
@@ -96,14 +95,14 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (errs erro
 }
 
 // toReplace returns the pods that need a replacement and may be deleted now: all that serve no clients, or else one.
-func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.Pod) {
+func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) []*corev1.Pod {
 	var operations disruption.Running
 	if c.etcdCluster != nil && c.etcdCluster.Spec.Tenant != nil {
 		operations = disruption.Of(tc, c.etcdCluster)
 	}
 	var members []disruption.Member
-	for i := range c.pods {
-		members = append(members, c.member(&c.pods[i]))
+	for _, pod := range c.pods {
+		members = append(members, c.member(pod))
 	}
 	for len(members) < c.replicas {
 		members = append(members, disruption.Member{Ending: true}) // A missing pod counts as being replaced.
@@ -112,12 +111,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.P
 	if len(names) == 0 {
 		names = []string{operations.Next(disruption.Resize, members).Restart}
 	}
-	for i := range c.pods {
-		if slices.Contains(names, c.pods[i].Name) {
-			pods = append(pods, &c.pods[i])
-		}
-	}
-	return pods
+	return slices.DeleteFunc(slices.Clone(c.pods), func(pod *corev1.Pod) bool { return !slices.Contains(names, pod.Name) })
 }
 
 // member describes a pod for package disruption. A ready pod is healthy, unless its EtcdCluster reports otherwise.

@@ -29,7 +29,7 @@ func TestMembersAreNotReplacedAgainstTheMembershipController(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := &sizedComponent{
 				name: plan.Etcd, container: plan.Etcd, replicas: 3, progress: map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
-				pods:        []corev1.Pod{podIn("a", ""), podIn("b", ""), podIn("c", "")},
+				pods:        []*corev1.Pod{new(podIn("a", "")), new(podIn("b", "")), new(podIn("c", ""))},
 				etcdCluster: &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}, Status: test.status},
 			}
 			if test.running {
@@ -65,7 +65,7 @@ func TestStuckPodsAreReplacedWithoutCostingQuorum(t *testing.T) {
 				pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 					{Name: test.component, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 				}
-				c.pods = append(c.pods, pod)
+				c.pods = append(c.pods, &pod)
 			}
 			got := ""
 			for _, pod := range c.toReplace(tc) {
@@ -84,7 +84,7 @@ func TestReplacementsFollowTheGate(t *testing.T) {
 			tc, pod := &v1alpha1.TenantCluster{}, podIn("a", "")
 			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: plan.Etcd, State: corev1.ContainerState{Running: running}}}
 			c := &sizedComponent{
-				name: plan.Etcd, container: plan.Etcd, replicas: 1, pods: []corev1.Pod{pod},
+				name: plan.Etcd, container: plan.Etcd, replicas: 1, pods: []*corev1.Pod{&pod},
 				progress:    map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
 				etcdCluster: &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}},
 			}

@@ -151,8 +151,7 @@ func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (errs error) {
 		}
 		want = corev1.ResourceRequirements{} // no change, but old refusals expire
 	}
-	for i := range c.pods {
-		pod := &c.pods[i]
+	for _, pod := range c.pods {
 		if resizedGeneration, found := s.resized.Load(pod.UID); found && pod.Generation < resizedGeneration.(int64) {
 			continue // the cache has not seen the last resize yet
 		}

@@ -40,9 +40,9 @@ func (c *sizedComponent) reportResizing(state *plan.SizingState) {
 	if !c.auxiliary {
 		return
 	}
-	for i := range c.pods {
-		if why := WhyNotResized(&c.pods[i], c.container, c.desired.Requirements()); why != "" {
-			state.Resizing = append(state.Resizing, c.pods[i].Name+": container "+c.container+": "+why)
+	for _, pod := range c.pods {
+		if why := WhyNotResized(pod, c.container, c.desired.Requirements()); why != "" {
+			state.Resizing = append(state.Resizing, pod.Name+": container "+c.container+": "+why)
 		}
 	}
 }
@@ -59,8 +59,7 @@ func (c *sizedComponent) reportAdmission(state *plan.SizingState) {
 			c.name, describeRefusal(refusal), &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
 		return
 	}
-	for i := range c.pods {
-		pod := &c.pods[i]
+	for _, pod := range c.pods {
 		switch refusal := podresize.Refused(pod, c.container, c.desired.Requirements()); {
 		case refusal == "" || !pod.DeletionTimestamp.IsZero(): // nothing to report
 		case hasSize(pod, c.container, c.desired):
