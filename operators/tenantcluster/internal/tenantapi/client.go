@@ -19,6 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/kmshealth"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
@@ -98,10 +99,8 @@ func WithAPIServers(
 func apiServerDialers(pods []corev1.Pod) (dialers []tenantaccess.Dialer) {
 	for i := range pods {
 		p := &pods[i]
-		if p.Labels[v1alpha1.ComponentLabel] != plan.APIServer || !p.DeletionTimestamp.IsZero() || !workload.ReadPod(p, plan.APIServer).Ready {
-			continue
-		}
-		if address := apiAddress(p); address != "" {
+		serves := p.Labels[v1alpha1.ComponentLabel] == plan.APIServer && p.DeletionTimestamp.IsZero() && nodefit.IsPodReady(p)
+		if address := apiAddress(p); serves && address != "" {
 			dialers = append(dialers, dialerFor(address, 0))
 		}
 	}

@@ -228,12 +228,11 @@ func (o *Objects) Configuration(copies map[string]string, now time.Time) plan.Co
 func configuredPods(pods []corev1.Pod, now time.Time) (all []plan.ConfiguredPod) {
 	for i := range pods {
 		p, component := &pods[i], pods[i].Labels[v1alpha1.ComponentLabel]
-		state := ReadPod(p, component)
-		if component == "" || state.Finished || state.Terminating && now.After(p.DeletionTimestamp.Time) {
+		if component == "" || nodefit.IsFinished(p) || !p.DeletionTimestamp.IsZero() && now.After(p.DeletionTimestamp.Time) {
 			continue
 		}
 		c := Container(&p.Spec, component)
-		pod := plan.ConfiguredPod{Component: component, Ready: state.Ready, Args: c.Args}
+		pod := plan.ConfiguredPod{Component: component, Ready: nodefit.IsPodReady(p), Args: c.Args}
 		for _, mount := range c.VolumeMounts {
 			if mount.Name == plan.FilesVolume {
 				pod.Files = append(pod.Files, mount.MountPath)
@@ -281,11 +280,10 @@ func (o *Objects) RotationPods() (all []plan.RotationPod) {
 	for i := range o.Pods {
 		p := &o.Pods[i]
 		component := p.Labels[v1alpha1.ComponentLabel]
-		observed := ReadPod(p, component)
-		if observed.Finished {
+		if nodefit.IsFinished(p) {
 			continue
 		}
-		pod := plan.RotationPod{Name: p.Name, Component: component, Annotations: p.Annotations, Ready: observed.Ready}
+		pod := plan.RotationPod{Name: p.Name, Component: component, Annotations: p.Annotations, Ready: nodefit.IsPodReady(p)}
 		for _, volume := range p.Spec.Volumes {
 			if volume.Secret != nil {
 				pod.Secrets = append(pod.Secrets, volume.Secret.SecretName)
