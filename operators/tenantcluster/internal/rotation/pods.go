@@ -66,15 +66,6 @@ func annotationValue(in credential.Input, name string) string {
 	}
 }
 
-// markRotations annotates a pod template, so that each phase of a rotation replaces its pods.
-func markRotations(in credential.Input, component string, t *corev1.PodTemplateSpec) {
-	for _, name := range credentialsOfComponent(component) {
-		if mark := annotationValue(in, name); mark != "" {
-			metav1.SetMetaDataAnnotation(&t.ObjectMeta, RotationAnnotationPrefix+name, mark)
-		}
-	}
-}
-
 // leafCertsAreOutdated reports whether a pod that started now could mount certificates of the previous phase.
 func leafCertsAreOutdated(in credential.Input) bool {
 	return credential.LacksKeyring(in) || slices.ContainsFunc(outdatedCredentials(in), func(r credential.Request) bool {
@@ -137,12 +128,16 @@ func EncryptionFlags(in credential.Input, f config.Flags) {
 	}
 }
 
-// AddToPod annotates a template, and gives it the Secrets of mountedSecrets.
+// AddToPod annotates a template, so that each phase of a rotation replaces its pods, and gives it the mountedSecrets.
 func AddToPod(in credential.Input, component string, hashAllNames bool, t *corev1.PodTemplateSpec) {
 	if credential.LacksKeyring(in) {
 		return
 	}
-	markRotations(in, component, t)
+	for _, name := range credentialsOfComponent(component) {
+		if mark := annotationValue(in, name); mark != "" {
+			metav1.SetMetaDataAnnotation(&t.ObjectMeta, RotationAnnotationPrefix+name, mark)
+		}
+	}
 	mounted := mountedSecrets(in, hashAllNames)
 	if component == tenant.APIServer && mounted[encryptionVolume] != nil {
 		t.Spec.Volumes = append(t.Spec.Volumes, podspec.SecretVolume(encryptionVolume, encryptionVolume))

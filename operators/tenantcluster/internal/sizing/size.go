@@ -2,6 +2,7 @@
 package sizing
 
 import (
+	"cmp"
 	"maps"
 
 	corev1 "k8s.io/api/core/v1"
@@ -72,12 +73,8 @@ func resolveConflict(request, limit resource.Quantity, limitDecided bool) (resou
 }
 
 func (a *Amounts) override(decided v1alpha1.Amounts) {
-	if decided.CPU != nil {
-		a.CPU = *decided.CPU
-	}
-	if decided.Memory != nil {
-		a.Memory = *decided.Memory
-	}
+	a.CPU = *cmp.Or(decided.CPU, &a.CPU)
+	a.Memory = *cmp.Or(decided.Memory, &a.Memory)
 }
 
 func decidedResources(t *v1alpha1.TenantCluster, component string) v1alpha1.Resources {

@@ -60,10 +60,8 @@ func readVerdict(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantC
 
 // AdmittedTenants maps an UpgradePolicy to the tenants that it has let start.
 func AdmittedTenants(_ context.Context, o client.Object) (requests []reconcile.Request) {
-	if policy, ok := o.(*v1alpha1.UpgradePolicy); ok {
-		for _, admitted := range policy.Status.Admitted {
-			requests = append(requests, watches.Request(policy.Namespace, admitted.Name))
-		}
+	for _, admitted := range o.(*v1alpha1.UpgradePolicy).Status.Admitted {
+		requests = append(requests, watches.Request(o.GetNamespace(), admitted.Name))
 	}
 	return requests
 }
