@@ -55,6 +55,7 @@ func (c observedSet) Apply(ctx context.Context, config runtime.ApplyConfiguratio
 }
 
 // applyAndRestart applies the objects, then restarts a member. Any error, except on the PDB, skips the restart.
+// So does a failed dry run, but the objects are applied: a hibernation or restore must not wait for a webhook on pods.
 func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, live *liveSet, objects []metav1.Object, step disruption.Step) (errs error) {
 	for _, o := range objects {
 		var err error
@@ -68,7 +69,7 @@ func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, l
 		}
 		errs = errors.Join(errs, err)
 	}
-	if step.Restart == "" {
+	if step.Restart == "" || live.dryRunErr != nil {
 		return errs
 	}
 	restart := member.Restart{Pod: live.podsByName[step.Restart]}

@@ -58,17 +58,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
-	dryRunErr := r.observeRollout(ctx, s)
+	r.observeRollout(ctx, s)
 	p := plan.Decide(s.Observed, r.Config)
-	if dryRunErr != nil { // The pod dry run failed. Skip restarts, but let a hibernation or restore proceed.
-		p.Restart = disruption.Step{}
-	}
 	result := outcome{condition: p.Condition, rollingOut: s.rollingOut}
 	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
 		result.bootstrapped, result.historyDigest = p.Bootstrapped, p.HistoryDigest
 		err = r.issueAndApply(ctx, s, p)
 	}
-	return r.reportAndRequeue(ctx, ec, result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(dryRunErr, err))
+	return r.reportAndRequeue(ctx, ec, result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(s.dryRunErr, err))
 }
 
 func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {

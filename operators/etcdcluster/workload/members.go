@@ -29,27 +29,29 @@ type liveSet struct {
 	replacement podresize.Replacement
 	// access is set if the members were probed.
 	access member.Access
+	// dryRunErr is why the admission check of a replacement pod failed.
+	dryRunErr error
 }
 
 // probeAndCheckAdmission probes the members if a pod is outdated, and returns why a new pod is rejected, or "".
-func (r *Reconciler) probeAndCheckAdmission(ctx context.Context, live *liveSet, pods []etcdset.Pod) (refusal string, err error) {
+func (r *Reconciler) probeAndCheckAdmission(ctx context.Context, live *liveSet, pods []etcdset.Pod) (refusal string) {
 	w := etcdset.Workload{Spec: etcdset.Spec{Meta: live.statefulSet.ObjectMeta}, Deployed: etcdset.ReadDeployed(live.statefulSet), Pods: pods}
 	outdated := w.Outdated()
 	if len(outdated) > 0 {
 		r.probeMembers(ctx, live, pods)
 	}
 	if missing := w.MissingPods(); len(missing) > 0 {
-		return r.findPodCreationError(ctx, live.statefulSet, missing), nil
+		return r.findPodCreationError(ctx, live.statefulSet, missing)
 	}
 	if len(outdated) == 0 {
-		return "", nil
+		return ""
 	}
 	pod := live.podsByName[outdated[0].Name]
-	refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, live.replacement)
+	refusal, live.dryRunErr = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, live.replacement)
 	if refusal != "" && live.replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
-		err = podresize.RefuseReplacement(ctx, r.Client, pod, live.replacement, refusal, r.Clock.Now())
+		live.dryRunErr = podresize.RefuseReplacement(ctx, r.Client, pod, live.replacement, refusal, r.Clock.Now())
 	}
-	return refusal, err
+	return refusal
 }
 
 // probeMembers sets Healthy and Leader on the ready pods. A member that cannot be probed stays unhealthy.

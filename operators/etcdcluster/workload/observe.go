@@ -136,9 +136,9 @@ func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 }
 
 // observeRollout finds the pods that need a restart: those that are outdated, or cannot be resized in place.
-func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error) {
+func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) {
 	if s.statefulSet == nil || len(s.Conflicts) > 0 || len(s.statefulSet.Spec.Template.Spec.Containers) == 0 {
-		return nil
+		return
 	}
 	etcd := s.statefulSet.Spec.Template.Spec.Containers[0]
 	s.replacement = podresize.Replacement{Owner: s.statefulSet, Container: etcd.Name, Size: etcd.Resources}
@@ -149,6 +149,5 @@ func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error
 		}
 	}
 	s.rollingOut = len(etcdset.Workload{Deployed: etcdset.ReadDeployed(s.statefulSet), Pods: s.Pods}.Outdated()) > 0
-	s.Refusal, err = r.probeAndCheckAdmission(ctx, &s.liveSet, s.Pods)
-	return err
+	s.Refusal = r.probeAndCheckAdmission(ctx, &s.liveSet, s.Pods)
 }

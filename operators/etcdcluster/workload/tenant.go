@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
@@ -75,18 +74,14 @@ func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd, p etcdse
 	return equality.Semantic.DeepEqual(next, &t.cluster.Status)
 }
 
-// decideForTenant returns a plan whose Apply includes the preflight pod. If a dry run fails, the plan restarts no member,
-// but still sets their number: a hibernation or restore must not wait for a webhook on pods.
+// decideForTenant returns a plan whose Apply includes the preflight pod. The plan is valid even if a dry run fails.
 func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcdset.Plan, err error) {
 	if t.statefulSet != nil {
-		t.Refusal, err = r.probeAndCheckAdmission(ctx, &t.liveSet, t.Pods)
+		t.Refusal = r.probeAndCheckAdmission(ctx, &t.liveSet, t.Pods)
 	}
 	p = etcdset.Decide(t.Workload)
-	if err != nil {
-		p.Restart = disruption.Step{}
-	}
-	if err != nil || p.Preflight == nil {
-		return p, err
+	if t.dryRunErr != nil || p.Preflight == nil {
+		return p, t.dryRunErr
 	}
 	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, p.Preflight, t.replacement.Size)
 	if t.PreflightRefusal != "" {

@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -138,9 +138,7 @@ func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 
 func (r *Reconciler) annotate(ctx context.Context, claim *corev1.PersistentVolumeClaim, annotations map[string]string) {
 	before := claim.DeepCopy()
-	for key, value := range annotations {
-		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, key, value)
-	}
+	claim.Annotations = labels.Merge(claim.Annotations, annotations)
 	if maps.Equal(before.Annotations, claim.Annotations) {
 		return
 	}
