@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
@@ -32,9 +33,7 @@ const (
 
 	templateAnnotation = "metapilot.io/template-hash"
 	startAnnotation    = "metapilot.io/started-at"
-	retryAnnotation    = "metapilot.io/retry"
 	scratchAnnotation  = "metapilot.io/scratch-bytes"
-	retryPeriod        = 30 * time.Second
 )
 
 func agentName(b *v1alpha1.EtcdBackup) string  { return auxiliary.BackupAgent(b.Name).Deployment }
@@ -120,7 +119,7 @@ func deployment(s *state, c Config, size corev1.ResourceRequirements, secret age
 	}
 	d.Annotations = map[string]string{scratchAnnotation: strconv.FormatInt(s.scratchNeed(), 10)}
 	if s.CreateProblem.Reason != "" { // A change ends the ReplicaSet's back-off, which grows to over 16 minutes.
-		d.Annotations[retryAnnotation] = s.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)
+		etcdset.RetryCreation(&d.ObjectMeta, s.Now)
 	}
 	return d
 }

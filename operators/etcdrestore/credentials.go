@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
@@ -57,8 +56,8 @@ func (r *Reconciler) generateCAs(ctx context.Context, s *state) error {
 // createCA never replaces a CA. The Secret has no owner, because it must last as long as the volumes.
 func (r *Reconciler) createCA(ctx context.Context, s *state, name string, ca pki.Pair) error {
 	labels := map[string]string{v1alpha1.EtcdClusterLabel: s.Cluster.Name, agentrun.NameLabel: "etcd"}
-	return client.IgnoreAlreadyExists(r.create(ctx, &corev1.Secret{
+	return agentrun.Create(ctx, r.Client, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name, Labels: labels}, Type: corev1.SecretTypeTLS,
 		Data: map[string][]byte{corev1.TLSCertKey: ca.Cert, corev1.TLSPrivateKeyKey: ca.Key},
-	}))
+	})
 }

@@ -3,12 +3,12 @@ package etcdrestore
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -140,9 +140,8 @@ func newClaim(s *state, ordinal int32) (*corev1.PersistentVolumeClaim, error) {
 	template := templates[i].DeepCopy()
 	claim := &corev1.PersistentVolumeClaim{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: s.Names.Namespace, Name: s.Names.ClaimName(ordinal), Annotations: template.Annotations,
-		Labels: maps.Clone(s.workload.Spec.Selector.MatchLabels),
+		Labels: labels.Merge(s.workload.Spec.Selector.MatchLabels, template.Labels),
 	}}
-	maps.Copy(claim.Labels, template.Labels)
 	if size := s.target.Storage.Size; size.Cmp(*claim.Spec.Resources.Requests.Storage()) > 0 {
 		claim.Spec.Resources.Requests[corev1.ResourceStorage] = size
 	}
