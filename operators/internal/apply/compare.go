@@ -34,11 +34,9 @@ func includesAll(have, want map[string]any) bool {
 func overlay(have, want any) any {
 	switch want := want.(type) {
 	case map[string]any:
-		merged, _ := have.(map[string]any)
-		merged = maps.Clone(merged)
-		if merged == nil {
-			merged = map[string]any{}
-		}
+		have, _ := have.(map[string]any)
+		merged := map[string]any{}
+		maps.Copy(merged, have)
 		for key, value := range want {
 			merged[key] = overlay(merged[key], value)
 		}

@@ -20,11 +20,7 @@ func DeleteCluster(ctx context.Context, c client.Client, set *appsv1.StatefulSet
 		return false, client.IgnoreNotFound(c.Patch(ctx, set, client.RawPatch(types.MergePatchType, patch)))
 	}
 	for _, o := range objects {
-		var preconditions client.Preconditions
-		if uid := o.GetUID(); uid != "" {
-			preconditions.UID = &uid
-		}
-		if err := c.Delete(ctx, o, preconditions); client.IgnoreNotFound(err) != nil {
+		if err := c.Delete(ctx, o, client.Preconditions{UID: new(o.GetUID())}); client.IgnoreNotFound(err) != nil {
 			return true, fmt.Errorf("deleting %s: %w", o.GetName(), err)
 		}
 	}
