@@ -187,6 +187,25 @@ func TestSplitAndCleanup(t *testing.T) {
 	}
 }
 
+// A cluster that was a migration's target has the gateway's outcome, and may have a filler key. Neither is JSON.
+func TestCleanupOfAFormerTarget(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Prefix = pods
+	f.put(f.source, agentapi.MigrationKeyPrefix+"fences/earlier-1", "Switched")
+	f.put(f.source, agentapi.MigrationKeyPrefix+"earlier"+fillerSuffix, "")
+	f.put(f.source, agentapi.MigrationKeyPrefix+"damaged", "{")
+	f.fill(pods, 10)
+	f.start()
+	f.mustSeal("a")
+	_, err := f.cleanup(false)
+	wantReason(t, err, agentapi.ReasonInvalidConfig)
+	f.done(f.source.Delete(t.Context(), agentapi.MigrationKeyPrefix+"damaged"))
+	if result, err := f.cleanup(false); err != nil || result.Keys != 10 {
+		t.Errorf("cleanup deleted %d keys, want 10: %v", result.Keys, err)
+	}
+}
+
 func TestRollbackOfASplit(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

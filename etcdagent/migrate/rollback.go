@@ -3,6 +3,7 @@ package migrate
 import (
 	"context"
 	"encoding/json"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
@@ -40,11 +41,15 @@ func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error
 func findMigration(ctx context.Context, c *replica.Member, matches func(state, int64) bool) (id string, err error) {
 	var damaged error
 	err = c.Scan(ctx, replica.Scope{Prefix: agentapi.MigrationKeyPrefix}, 0, func(kv *mvccpb.KeyValue) error {
+		name := strings.TrimPrefix(string(kv.Key), agentapi.MigrationKeyPrefix)
+		if strings.Contains(name, "/") { // An ID has no slash, so this is a gateway's outcome or a filler key.
+			return nil
+		}
 		var s state
 		if err := json.Unmarshal(kv.Value, &s); err != nil {
 			damaged = agentapi.Refuse(agentapi.ReasonInvalidConfig, "the key %s in %s is not a migration's state: %v", kv.Key, c.Name, err)
 		} else if matches(s, kv.ModRevision) {
-			id = string(kv.Key[len(agentapi.MigrationKeyPrefix):])
+			id = name
 		}
 		return nil
 	})
