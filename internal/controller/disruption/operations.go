@@ -28,13 +28,16 @@ const (
 	Mirror          Operation = "Mirror"          // an EtcdMirror that writes to the cluster
 	MirrorSource    Operation = "MirrorSource"    // an EtcdMirror that reads from the cluster
 
-	Eviction       Operation = "Eviction"       // the step of Drain that evicts the member
-	EvictionSingle Operation = "EvictionSingle" // the same step of DrainSingle
-	Cutover        Operation = "Cutover"        // the step of a migration that pauses the clients
-	Cleanup        Operation = "Cleanup"        // the step of a split that deletes the old copy, and defragments each member
+	Eviction        Operation = "Eviction"        // the step of Drain that evicts the member
+	EvictionSingle  Operation = "EvictionSingle"  // the same step of DrainSingle
+	Cutover         Operation = "Cutover"         // the step of a migration that pauses the clients
+	RollbackCutover Operation = "RollbackCutover" // the same step of a migration's rollback
+	Cleanup         Operation = "Cleanup"         // the step of a split that deletes the old copy, and defragments each member
 
 	// Stopped is the part of a hibernation in which the members do not run. It has no rule, because nothing starts it.
 	Stopped Operation = "Stopped"
+	// TargetRollout is how the steps of a migration see a Rollout of its target.
+	TargetRollout Operation = "TargetRollout"
 )
 
 // Rule lists the running operations that block the start of an operation.
@@ -74,7 +77,9 @@ var Table = []Rule{
 	// A rollout may start during a drain or a migration. A single member's rollout waits until its drain has ended.
 	{Eviction, []Operation{Restore, Stopped, Rollout}},
 	{EvictionSingle, []Operation{Restore, Stopped}},
-	{Cutover, []Operation{Rollout}},
+	{Cutover, []Operation{Rollout, TargetRollout}},
+	// A stuck rollout of the target may be the reason to leave it.
+	{RollbackCutover, []Operation{Rollout}},
 	{Cleanup, []Operation{Membership, Defragmentation, Rollout}},
 }
 

@@ -38,6 +38,11 @@ func OfOthers(uid string, t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdC
 	return Running{r}
 }
 
+// OfMigration returns the operations that matter to a migration that has started: those of its source, and TargetRollout.
+func OfMigration(t *v1alpha1.TenantCluster, source, target *v1alpha1.EtcdCluster) Running {
+	return Of(t, source).With(TargetRollout, Of(t, target).Describe(Rollout))
+}
+
 // OfClaim returns the operation of an entry in an EtcdCluster's status.operations. It reports a split as Migration.
 func OfClaim(claim v1alpha1.EtcdOperationClaim) Operation {
 	switch {

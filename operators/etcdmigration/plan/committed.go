@@ -134,8 +134,8 @@ func (d *decision) cleanUp() phase.Outcome {
 			"has %d bytes after defragmentation", d.spec.Target.Name, resource, task.Result.Keys, d.spec.Source.Name,
 			task.Result.SizeBytes))
 	}
-	if wait := disruption.Of(d.Tenant, d.Source.Object).WaitMessage(disruption.Cleanup); wait != "" && !task.Exists {
-		return d.waitOrStall(OperationInProgressReason, "the cleanup is %s", wait)
+	if wait := d.awaitGate(disruption.Cleanup); wait != phase.Proceed() && !task.Exists {
+		return wait
 	}
 	return cmp.Or(d.runPod(CleanupRole),
 		d.wait("deleting the %s from EtcdCluster %s, and defragmenting it", resource, d.spec.Source.Name))

@@ -6,6 +6,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
@@ -99,7 +100,8 @@ func (d *decision) fenceColdCopy() phase.Outcome {
 	case d.status.Fence != nil:
 		return phase.First(d.checkFence, d.awaitDrained)
 	case d.status.Attempts == 0:
-		return phase.First(d.checkClusters, d.awaitRollouts, d.checkGateway, d.raiseFence)
+		return phase.First(d.checkClusters, func() phase.Outcome { return d.awaitGate(disruption.Cutover) },
+			d.checkGateway, d.raiseFence)
 	}
 	return d.removeFence()
 }

@@ -87,16 +87,15 @@ func (d *decision) awaitDestination() phase.Outcome {
 	case apimeta.IsStatusConditionFalse(c.Status.Conditions, v1alpha1.MembersHealthyCondition):
 		return d.waitOrStall(ClusterUnavailableReason, "waiting for all members of EtcdCluster %s to be healthy", c.Name)
 	case Reversed(d.Migration):
-		return d.awaitRollouts()
+		return d.awaitGate(disruption.RollbackCutover)
 	}
-	return cmp.Or(d.awaitRollouts(), agentpod.Block(d.Backups.Pending))
+	return cmp.Or(d.awaitGate(disruption.Cutover), agentpod.Block(d.Backups.Pending))
 }
 
-// awaitRollouts keeps restarts of members out of the pause. A rollback, whose destination is the source, does not wait
-// for the target: a stuck rollout there may be the reason to leave it.
-func (d *decision) awaitRollouts() phase.Outcome {
-	if other := disruption.Of(d.Tenant, d.Source.Object, d.destination().Object).Blocker(disruption.Cutover); other != "" {
-		return d.waitOrStall(OperationInProgressReason, "the cutover waits for %s to end", other)
+// awaitGate waits until no other operation blocks a step, such as a rollout that would restart members in the pause.
+func (d *decision) awaitGate(step disruption.Operation) phase.Outcome {
+	if wait := disruption.OfMigration(d.Tenant, d.Source.Object, d.Target.Object).WaitMessage(step); wait != "" {
+		return d.waitOrStall(OperationInProgressReason, "%s", wait)
 	}
 	return phase.Proceed()
 }

@@ -24,7 +24,7 @@ func TestMigrationFollowsTheGate(t *testing.T) {
 		"cutover":   {op: disruption.Cutover, phase: v1alpha1.MigrationCopying, verb: plan.SetFence},
 		"cold copy": {op: disruption.Cutover, phase: v1alpha1.MigrationPreparing, verb: plan.SetFence, cold: true},
 		"rollback": {
-			op: disruption.Cutover, phase: v1alpha1.MigrationSoaking, verb: plan.SetFence, rollback: true,
+			op: disruption.RollbackCutover, phase: v1alpha1.MigrationSoaking, verb: plan.SetFence, rollback: true,
 			skipped: []disruption.Operation{disruption.Stopped}, // Clients never move to a cluster that does not serve.
 		},
 		"cleanup": {op: disruption.Cleanup, phase: v1alpha1.MigrationCleaningUp, verb: plan.CreatePod},
@@ -46,6 +46,20 @@ func TestMigrationFollowsTheGate(t *testing.T) {
 				return slices.Contains(w.actions, step.verb)
 			}, step.skipped...)
 		})
+	}
+}
+
+func TestRolloutOfTheTargetBlocksTheCutover(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationCopying)
+	w.o.Target.Object.Status.RollingOut = true
+	for range 30 {
+		w.step(false)
+		w.pass(time.Second)
+	}
+	w.expect("", "waiting for the rollout of EtcdCluster "+w.o.Target.Object.Name)
+	if slices.Contains(w.actions, plan.SetFence) {
+		t.Error("the clients were paused")
 	}
 }
 
