@@ -112,7 +112,7 @@ func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgat
 	if err := r.writeConfigMap(ctx, g, data); err != nil {
 		return err
 	}
-	g.config = config
+	g.config, g.spec = config, cmp.Or(g.Cluster.Spec.Gateway, g.spec)
 	return nil
 }
 

@@ -65,7 +65,7 @@ type Reconciler struct {
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdgateway").
 		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(predicate.Or(watches.SpecOrRequest, membersChanged))).
-		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(),
+		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant),
 			builder.WithPredicates(predicate.GenerationChangedPredicate{}))
 	for _, kind := range []client.Object{
 		&corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}, &appsv1.Deployment{},
@@ -82,6 +82,14 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 var membersChanged = watches.Changes(func(ec *v1alpha1.EtcdCluster) any {
 	return []any{ec.Status.Endpoints, ec.Status.Hibernated, ec.Status.Namespace, drainapi.Requests(ec)}
 })
+
+func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {
+	requests := []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(o)}}
+	for _, dedicated := range o.(*v1alpha1.TenantCluster).Status.DedicatedEtcds {
+		requests = append(requests, watches.Request(o.GetNamespace(), dedicated.Resource.ClusterName(o.GetName())))
+	}
+	return requests
+}
 
 func clusterOf(_ context.Context, o client.Object) []reconcile.Request {
 	labels := o.GetLabels()

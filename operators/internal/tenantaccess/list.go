@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,7 +34,6 @@ func Page[L List](
 }
 
 // Each visits the objects of a list, and holds one page at a time. The caller bounds what it keeps of them.
-// Item must be a pointer to the type of the list's items.
 func Each[L List, Item runtime.Object](
 	ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), options metav1.ListOptions,
 	visit func(Item) error,
@@ -44,7 +44,11 @@ func Each[L List, Item runtime.Object](
 			return err
 		}
 		err = apimeta.EachListItem(page, func(o runtime.Object) error {
-			return visit(o.(Item))
+			item, ok := o.(Item)
+			if !ok {
+				return fmt.Errorf("the list has an item of type %T", o)
+			}
+			return visit(item)
 		})
 		options.Continue = page.GetContinue()
 		if err != nil || options.Continue == "" {

@@ -84,10 +84,7 @@ func (c *Connection) Clientset() *kubernetes.Clientset {
 }
 
 // Close ends the idle network connections.
-func (c *Connection) Close() {
-	c.transport.releaseSlots()
-	c.transport.next.CloseIdleConnections()
-}
+func (c *Connection) Close() { c.transport.close() }
 
 // Open is Connect for a caller that has the credentials. It leaves CABundle empty.
 func Open(tc *v1alpha1.TenantCluster, tlsConfig *tls.Config, options ...Option) (_ *Connection, err error) {

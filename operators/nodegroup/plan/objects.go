@@ -2,6 +2,9 @@ package plan
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -10,7 +13,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
@@ -55,5 +57,7 @@ func podName(pod *corev1.Pod) string { return pod.Namespace + "/" + pod.Name }
 
 // digest is a short hash of API values, whose encoding cannot fail.
 func digest(values ...any) string {
-	return etcdset.Digest(values)[:10]
+	raw, _ := json.Marshal(values)
+	sum := sha256.Sum256(raw)
+	return hex.EncodeToString(sum[:5])
 }

@@ -25,9 +25,12 @@ func overrideKey(resource v1alpha1.DedicatedResource) string {
 
 // CountOverrideServers returns the number of URLs to which an API server's arguments route a resource.
 func CountOverrideServers(args []string, resource v1alpha1.DedicatedResource) int32 {
-	for _, override := range config.ParseArgs(args).Entries(OverridesFlag) {
-		if servers, found := strings.CutPrefix(override, overrideKey(resource)+"#"); found {
-			return int32(strings.Count(servers, ";") + 1)
+	for _, arg := range args {
+		overrides, found := strings.CutPrefix(arg, "--"+OverridesFlag+"=")
+		for override := range strings.SplitSeq(overrides, ",") {
+			if servers, matches := strings.CutPrefix(override, overrideKey(resource)+"#"); found && matches {
+				return int32(strings.Count(servers, ";") + 1)
+			}
 		}
 	}
 	return 0

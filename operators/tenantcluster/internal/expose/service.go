@@ -147,14 +147,18 @@ func APIHosts(in Input) []string {
 	hosts := []string{
 		"localhost", "127.0.0.1", in.Address, tenant.APIServer, tenant.APIServer + "." + tenant.Namespace(t), tenant.ServiceHost(t, tenant.APIServer),
 		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + t.Spec.Network.ClusterDomain,
-		t.Spec.Expose.Hostname, t.Spec.Expose.AdvertiseAddress,
 	}
-	hosts = slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
 	for _, services := range config.ParsedCIDRs(t.Spec.Network.ServiceCIDRs) {
 		hosts = append(hosts, services.Masked().Addr().Next().String()) // the cluster IP of the Service "kubernetes"
 	}
+	if t.Spec.Expose.Hostname != "" {
+		hosts = append(hosts, t.Spec.Expose.Hostname)
+	}
 	if e := Endpoint(in); e != nil {
 		hosts = append(hosts, e.Host)
+	}
+	if address := t.Spec.Expose.AdvertiseAddress; address != "" {
+		hosts = append(hosts, address)
 	}
 	if names := t.Spec.Expose.ExtraSANs; names != nil {
 		for _, name := range *names {

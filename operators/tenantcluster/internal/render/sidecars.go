@@ -48,12 +48,16 @@ func (in Input) addAPIGateway(t *corev1.PodTemplateSpec) error {
 		return errors.New("spec.apiGateway cannot be combined with --tls-sni-cert-key, because the gateway serves " +
 			"only the tenant's own certificate; remove one of them")
 	}
-	server.Ports[0].Name = "direct" // its only port
+	for i := range server.Ports {
+		if server.Ports[i].Name == "api" {
+			server.Ports[i].Name = "direct"
+		}
+	}
 	args := apiGatewayArgs(server.Args, *t.Spec.TerminationGracePeriodSeconds)
 	sidecar := apiGatewayContainer(in.Config.APIGatewayImage, args)
 	in.sizeSidecar(&sidecar, spec.MemoryLimit)
 	t.Spec.Containers = append(t.Spec.Containers, sidecar)
-	t.Spec.Volumes = append(t.Spec.Volumes, apiGatewayVolume())
+	t.Spec.Volumes = append(t.Spec.Volumes, apiGatewayVolumes()...)
 	return nil
 }
 
@@ -113,7 +117,7 @@ func uncachedResources(server config.Flags) (resources []string) {
 	return resources
 }
 
-func apiGatewayVolume() corev1.Volume {
+func apiGatewayVolumes() []corev1.Volume {
 	annotation := corev1.DownwardAPIVolumeFile{Path: "annotation.json", FieldRef: &corev1.ObjectFieldSelector{
 		APIVersion: "v1", FieldPath: "metadata.annotations['" + gatewayrules.Annotation + "']",
 	}}
@@ -123,7 +127,9 @@ func apiGatewayVolume() corev1.Volume {
 			LocalObjectReference: corev1.LocalObjectReference{Name: gatewayrules.ConfigMap}, Optional: new(true),
 		}},
 	}
-	return corev1.Volume{Name: gatewayrules.ConfigMap, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}}
+	return []corev1.Volume{
+		{Name: gatewayrules.ConfigMap, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}},
+	}
 }
 
 // sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template.

@@ -23,7 +23,7 @@ const propagationTime = 90 * time.Second
 
 // cannotStartRotation returns why no rotation may start now; "" if one may.
 func cannotStartRotation(in Input) string {
-	if !credential.Complete(in.Keys) {
+	if credential.KeyringOf(in.Keys) == nil || !credential.Complete(in.Keys) {
 		return "waiting for the tenant's CAs and keys"
 	}
 	return in.Wait
