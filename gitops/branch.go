@@ -64,7 +64,8 @@ func (b *Branch) currentCommit(ctx context.Context, top string) (commit string, 
 		var ref, id, authored, committed string
 		_, _ = fmt.Sscan(entry, &ref, &id, &authored, &committed) // The last entry is empty.
 		if ref != "" && (authored != committed || !strings.Contains(entry, "\n"+key)) {
-			return "", fmt.Errorf("branch %s has commits that metapilot did not create; merge or delete it", ref)
+			return "", fmt.Errorf("branch %s has commits that metapilot did not create; delete it once they are merged, "+
+				"and run git fetch --prune", ref)
 		}
 		if ref == "refs/heads/"+b.Name {
 			commit = id

@@ -194,6 +194,7 @@ func TestProposal(t *testing.T) {
 	}
 	checkBranchPrefix(t, folder)
 	workedOn(t, folder)
+	checkProposeScript(t, folder)
 }
 
 // What cannot be rendered is told, and the other cells have their branches.
@@ -260,6 +261,29 @@ func workedOn(t *testing.T, folder string) {
 		if err == nil || !strings.Contains(err.Error(), "commits that metapilot did not create") {
 			t.Errorf("after %s: %v", work, err)
 		}
+	}
+}
+
+// checkProposeScript runs ci/propose after a reviewer has deleted the branch, and again while one pushes to it.
+func checkProposeScript(t *testing.T, folder string) {
+	t.Helper()
+	const branch = "proposals/eu-1/general"
+	remote := t.TempDir()
+	sh(t, folder, "git", "clone", "-q", "--bare", "--single-branch", ".", remote)
+	sh(t, folder, "git", "remote", "add", "origin", remote)
+	programs(t, map[string]string{"gh": "echo 7"})
+	sh(t, folder, "ci/propose")
+	if sh(t, remote, "git", "rev-parse", branch) != sh(t, folder, "git", "rev-parse", branch) {
+		t.Error("the proposal was not pushed")
+	}
+
+	manual := sh(t, remote, "git", "commit-tree", "-m", "Manual", "-p", branch, branch+"^{tree}")
+	pushMeanwhile := `metapilot() { command metapilot "$@" && git -C "$remote" branch -f "$name" "$manual"; }
+remote=$1 name=$2 manual=$3
+! (. ci/propose)`
+	sh(t, folder, "sh", "-c", pushMeanwhile, "sh", remote, branch, manual)
+	if sh(t, remote, "git", "rev-parse", branch) != manual {
+		t.Error("the reviewer's commit was overwritten")
 	}
 }
 
