@@ -116,8 +116,8 @@ func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
 	s.volume, err = agentrun.FindOwned[corev1.PersistentVolumeClaim](ctx, r.Direct, m, kind, workloadName(m), &s.SetupProblem)
 	if s.volume != nil && s.volume.DeletionTimestamp != nil { // With a SetupProblem, the pod is not replaced.
 		s.reject(v1alpha1.VolumeDeletedReason, "PersistentVolumeClaim %s is being deleted, and lasts only as long as the "+
-			"learner's pod; if the source works, recreate this EtcdMirror, and otherwise first set the reclaim policy of "+
-			"the claim's PersistentVolume to Retain", s.volume.Name)
+			"learner's pod; if the source works, recreate this EtcdMirror, and otherwise set the reclaim policy of "+
+			"the claim's PersistentVolume to Retain, and recreate the claim as docs/reference/mirrors.md describes", s.volume.Name)
 	}
 	return err
 }

@@ -4,10 +4,13 @@ package mirror
 import (
 	"context"
 	"fmt"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -79,6 +82,13 @@ func (s mirrorScenario) promote() {
 	if err != nil || !strings.Contains(out, "none up to the source's revision") {
 		s.Fatalf("metapilot etcd promote: %v\n%s", err, out)
 	}
+	s.requireAllWrites()
+}
+
+func (s mirrorScenario) requireAllWrites() {
+	s.Helper()
+	ctx, cancel := context.WithTimeout(s.Context(), mirrorLimit)
+	defer cancel()
 	from, to := s.connect("prod"), s.connect("standby")
 	want, err := from.Get(ctx, "\x00", clientv3.WithFromKey())
 	if err != nil || want.Count == 0 {
@@ -115,7 +125,7 @@ spec: {source: {name: prod}, target: {name: standby}}`)
 }
 
 // The source is imported a second time, as it would be from another region.
-func TestMirrorWithLearnerIsPromoted(t *testing.T) {
+func newLearnerScenario(t *testing.T) mirrorScenario {
 	s := newMirrorScenario(t)
 	secrets := s.Client.CoreV1().Secrets(s.Namespace)
 	stored, err := secrets.Get(t.Context(), "prod-peer-ca", metav1.GetOptions{})
@@ -150,6 +160,36 @@ kind: EtcdMirror
 metadata: {name: dr}
 spec: {source: {name: remote}, target: {name: standby}, learner: {peerSecretRef: {name: learner-peer}}}`, s.Namespace))
 	s.awaitReady("etcdmirror/dr", "InSync")
+	return s
+}
+
+// The commands are those of the reference.
+func TestLearnerIsPromotedAfterItsClaimWasDeleted(t *testing.T) {
+	s := newLearnerScenario(t)
+	s.writer.Stop()
+	volume := s.Kubectl("get", "pvc", "dr-learner", "-o", "jsonpath={.spec.volumeName}")
+	s.Kubectl("delete", "pvc", "dr-learner", "--wait=false")
+	s.awaitReady("etcdmirror/dr", "VolumeDeleted")
+
+	page, err := os.ReadFile("../../../docs/reference/mirrors.md")
+	require.NoError(t, err)
+	_, commands, found := strings.Cut(string(page), "ns=fleet mirror=prod-learner\n")
+	require.True(t, found, "the reference has no commands")
+	commands, _, _ = strings.Cut(commands, "```")
+	kubectl := s.Cluster.Kubectl(t.Context())
+	const prelude = `argv=("$@"); kubectl() { command "${argv[@]}" "$@"; }; `
+	shell := exec.CommandContext(t.Context(), "bash", append([]string{"-c", prelude + commands, "bash"}, kubectl.Args...)...)
+	shell.Dir, shell.Env = t.TempDir(), append(kubectl.Environ(), "ns="+s.Namespace, "mirror=dr")
+	out, err := shell.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	s.awaitReady("etcdmirror/dr", "Promoted")
+	s.requireAllWrites()
+	s.Kubectl("patch", "pv", volume, "-p", `{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`)
+}
+
+func TestMirrorWithLearnerIsPromoted(t *testing.T) {
+	s := newLearnerScenario(t)
 	s.promote()
 	source := s.connect("prod")
 	s.Eventually("the learner has left the source", mirrorLimit, func(ctx context.Context) (bool, string) {
