@@ -48,20 +48,26 @@ func (t Tenant) podsBlocked(ctx context.Context) string {
 	template := corev1.PodTemplateSpec{ObjectMeta: meta, Spec: restrictedPod()}
 	selector, options := &metav1.LabelSelector{MatchLabels: meta.Labels}, metav1.CreateOptions{DryRun: dryRun}
 	_, err := t.API.CoreV1().Pods(namespace).Create(ctx, &corev1.Pod{ObjectMeta: meta, Spec: template.Spec}, options)
-	if blocked := describeFailedWebhook("pods", err); blocked != "" {
+	if blocked := t.dryRunFinding("pods", err); blocked != "" {
 		return blocked
 	}
 	_, err = t.API.AppsV1().Deployments(namespace).Create(ctx,
 		&appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{Selector: selector, Template: template}}, options)
-	if blocked := describeFailedWebhook("Deployments", err); blocked != "" {
+	if blocked := t.dryRunFinding("Deployments", err); blocked != "" {
 		return blocked
 	}
 	_, err = t.API.AppsV1().ReplicaSets(namespace).Create(ctx,
 		&appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Selector: selector, Template: template}}, options)
-	if _, answered := errors.AsType[*apierrors.StatusError](err); err != nil && !answered {
+	return t.dryRunFinding("ReplicaSets", err)
+}
+
+// dryRunFinding keeps the previous finding about a kind while the API server does not answer the dry run of that kind.
+func (t Tenant) dryRunFinding(kind string, err error) string {
+	_, answered := errors.AsType[*apierrors.StatusError](err)
+	if err != nil && !answered && strings.HasSuffix(t.Previous.PodsBlocked, " "+kind) {
 		return t.Previous.PodsBlocked
 	}
-	return describeFailedWebhook("ReplicaSets", err)
+	return describeFailedWebhook(kind, err)
 }
 
 func restrictedPod() corev1.PodSpec {

@@ -55,7 +55,7 @@ func TestInspection(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		failing := tenant
-		failing.Previous = finding.Inspection{UnreachableIssuers: []string{address}, PodsBlocked: "a webhook fails", Denied: []string{"a"}}
+		failing.Previous = finding.Inspection{UnreachableIssuers: []string{address}, PodsBlocked: `the admission webhook "a" fails for pods`, Denied: []string{"a"}}
 		if f := Run(ctx, failing); f.PodsBlocked == "" || len(f.Denied) != 1 || !slices.Equal(f.UnreachableIssuers, []string{address}) {
 			t.Errorf("found %+v", f)
 		}
