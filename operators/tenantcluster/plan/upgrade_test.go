@@ -69,7 +69,8 @@ func TestUpgradeSkipsNoMinorVersion(t *testing.T) {
 		"the newest configured image": {
 			exact: map[string]string{"kubernetes@v1.35.10": "a", "kubernetes@v1.35.9": "b", "etcd@v3.35.11": "c"}, want: "v1.35.10",
 		},
-		"the first release": {want: "v1.35.0"},
+		"no release candidate": {exact: map[string]string{"kubernetes@v1.35.0-rc.1": "a", "kubernetes@v1.35.5": "b"}, want: "v1.35.5"},
+		"the first release":    {want: "v1.35.0"},
 	} {
 		o := Observed{Tenant: testTenant()}
 		o.requested, o.Tenant.Status.Version, o.Tenant.Status.Upgrade = o.Tenant, "v1.34.2", test.stored

@@ -76,7 +76,8 @@ func (in Planner) intermediateVersion(minor int) string {
 	for key := range in.Config.Images.Exact {
 		name, version, _ := strings.Cut(key, "@")
 		isKubernetes := name == "kubernetes" || name == tenant.APIServer
-		if isKubernetes && versions.Minor(version) == minor && config.CompareVersions(version, newest) > 0 {
+		isRelease := releaseVersion.MatchString(version) && versions.Minor(version) == minor
+		if isKubernetes && isRelease && config.CompareVersions(version, newest) > 0 {
 			newest = version
 		}
 	}
