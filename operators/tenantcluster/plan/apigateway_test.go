@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -88,5 +89,27 @@ func TestNewGatewayImageWaitsForTheNextRollout(t *testing.T) {
 	w.o.Tenant.Spec.APIServer.ExtraArgs = []v1alpha1.Arg{{Name: "event-ttl", Value: "2h"}}
 	if pods, err := template(w.o, w.c, APIServer); err != nil || GatewayImage(pods.Spec) != w.c.APIGatewayImage {
 		t.Errorf("a rollout keeps the image %s: %v", GatewayImage(pods.Spec), err)
+	}
+}
+
+func TestAPIGatewayGetsAllValuesOfRepeatedFlags(t *testing.T) {
+	w := worldWithAPIGateway()
+	w.o.Tenant.Spec.APIServer.ExtraArgs = []v1alpha1.Arg{
+		{Name: "watch-cache-sizes", Value: "pods#0"}, {Name: "watch-cache-sizes", Value: "jobs.batch#0"},
+		{Name: "tls-cipher-suites", Value: "A"}, {Name: "tls-cipher-suites", Value: "B"},
+	}
+	for revision, flags := range map[render.Revision][]string{
+		render.RevisionEviction: {"--uncached-resources=jobs", "--tls-cipher-suites=B"}, // as released
+		render.LatestRevision:   {"--uncached-resources=pods,jobs", "--tls-cipher-suites=A,B"},
+	} {
+		pods, err := renderOf(w.o, w.c).TemplateAt(APIServer, revision)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range flags {
+			if args := pods.Spec.Containers[1].Args; !slices.Contains(args, want) {
+				t.Errorf("revision %d: %q lacks %s", revision, args, want)
+			}
+		}
 	}
 }

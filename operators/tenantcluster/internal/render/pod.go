@@ -245,7 +245,7 @@ func (in Input) completeAPIServer(r Revision, t *corev1.PodTemplateSpec) error {
 		return err
 	}
 	in.addExtraSidecars(&t.Spec)
-	return in.addAPIGateway(t)
+	return in.addAPIGateway(r, t)
 }
 
 // shutdownSteps are the flags for which a stopping API server waits, one after the other, with their defaults in seconds.

@@ -85,7 +85,8 @@ const (
 	// RevisionEviction lets cluster-autoscaler evict stateless pods, and derives an API server's grace period from its flags.
 	RevisionEviction
 	// RevisionIdle has slower probes, Leases and progress notifications, serving certificates for the controllers, Go
-	// runtime settings by size, and stateless pods that leave a lost node soon.
+	// runtime settings by size, and stateless pods that leave a lost node soon. The API gateway gets all values of
+	// repeated list flags.
 	RevisionIdle
 
 	// LatestRevision is that of this release.

@@ -35,7 +35,7 @@ const (
 
 // addAPIGateway adds the sidecar, and moves the port name "api" to it. It is an ordinary container because Services and
 // NetworkPolicies do not resolve the port names of init containers everywhere; it waits for the API server's exit itself.
-func (in Input) addAPIGateway(t *corev1.PodTemplateSpec) error {
+func (in Input) addAPIGateway(r Revision, t *corev1.PodTemplateSpec) error {
 	spec := in.Tenant.Spec.APIGateway
 	if spec == nil {
 		return nil
@@ -53,7 +53,7 @@ func (in Input) addAPIGateway(t *corev1.PodTemplateSpec) error {
 			server.Ports[i].Name = "direct"
 		}
 	}
-	args := apiGatewayArgs(server.Args, *t.Spec.TerminationGracePeriodSeconds)
+	args := apiGatewayArgs(r, server.Args, *t.Spec.TerminationGracePeriodSeconds)
 	sidecar := apiGatewayContainer(in.Config.APIGatewayImage, args)
 	in.sizeSidecar(&sidecar, spec.MemoryLimit)
 	t.Spec.Containers = append(t.Spec.Containers, sidecar)
@@ -81,12 +81,15 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 }
 
 // apiGatewayArgs returns the gateway's flags. It copies the API server's flags that concern client connections.
-func apiGatewayArgs(serverArgs []string, graceSeconds int64) []string {
+func apiGatewayArgs(r Revision, serverArgs []string, graceSeconds int64) []string {
 	f := frontFlags()
 	f["upstream"], f["shutdown-wait-for-upstream"] = LocalServer, fmt.Sprintf("%ds", graceSeconds)
 	server := config.Flags{}
 	for _, arg := range serverArgs {
 		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		if isList := name == "tls-cipher-suites" || name == "watch-cache-sizes"; isList && r >= RevisionIdle {
+			value = strings.Trim(server[name]+","+value, ",") // The API server combines the values of a repeated list.
+		}
 		server[name] = value
 	}
 	for _, name := range []string{"goaway-chance", "http2-max-streams-per-connection", "tls-cipher-suites"} {
