@@ -36,9 +36,12 @@ type Queue struct {
 	// Limit is the number of slots. If it is 0, it follows from the cores of the meta cluster's nodes.
 	Limit int
 
-	mu        sync.Mutex
-	starting  map[types.UID]time.Time
-	waiting   map[types.UID]waiter
+	mu       sync.Mutex
+	starting map[types.UID]time.Time
+	waiting  map[types.UID]waiter
+
+	// countMu is held while nodes are listed. Running tenants need only mu, so they do not wait for that.
+	countMu   sync.Mutex
 	slots     int
 	countedAt time.Time
 }
@@ -110,8 +113,8 @@ func (q *Queue) capacity(ctx context.Context, reader client.Reader, now time.Tim
 	if q.Limit > 0 {
 		return q.Limit
 	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
+	q.countMu.Lock()
+	defer q.countMu.Unlock()
 	if now.Sub(q.countedAt) < capacityPeriod {
 		return q.slots
 	}

@@ -1,10 +1,13 @@
 package startqueue
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
 func TestStartQueue(t *testing.T) {
@@ -33,4 +36,21 @@ func TestStartQueue(t *testing.T) {
 	expect("e", 2, 1) // d was deleted.
 	now = now.Add(startTimeout - waiterTimeout)
 	expect("e", 2, 0) // b and c cannot start.
+}
+
+func TestNodeListDoesNotBlockRunningTenants(t *testing.T) {
+	q, released := &Queue{}, make(chan struct{})
+	list := func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+		go func() {
+			q.release("running")
+			close(released)
+		}()
+		select {
+		case <-released:
+		case <-time.After(10 * time.Second):
+			t.Error("a running tenant waits for the list of nodes")
+		}
+		return nil
+	}
+	q.capacity(t.Context(), interceptor.NewClient(nil, interceptor.Funcs{List: list}), time.Now())
 }
