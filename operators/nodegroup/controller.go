@@ -113,8 +113,11 @@ func (r *Reconciler) observe(ctx context.Context, groups []v1alpha1.NodeGroup) (
 	}
 	obs.Operations, obs.Scalers = operations.Items, scalers.Items
 	obs.Cluster, err = nodesnapshot.Read(ctx, r.Cluster, r.Client)
+	if err != nil {
+		return obs, err
+	}
 	obs.Cluster.CSINodes = nodesnapshot.Pointers(csiNodes.Items)
 	obs.Usage = r.usage.read(ctx, r.Clock.Now(), groups, &obs.Cluster)
 	obs.Now = r.Clock.Now()
-	return obs, err
+	return obs, nil
 }
