@@ -116,18 +116,21 @@ func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgat
 	return nil
 }
 
-func (r *Reconciler) writeConfigMap(ctx context.Context, g *gateway, data map[string]string) error {
+func (r *Reconciler) writeConfigMap(ctx context.Context, g *gateway, data map[string]string) (err error) {
 	stored, uid := cmp.Or(g.configMap, &corev1.ConfigMap{ObjectMeta: g.meta("")}), string(g.Cluster.UID)
 	if maps.Equal(stored.Data, data) && stored.Annotations[clusterUIDAnnotation] == uid {
 		return nil
 	}
+	stored = stored.DeepCopy() // After a failed write, g must still show what is stored.
 	stored.Data, stored.OwnerReferences = data, g.meta("").OwnerReferences
 	metav1.SetMetaDataAnnotation(&stored.ObjectMeta, clusterUIDAnnotation, uid)
 	if g.configMap != nil {
-		return r.Client.Update(ctx, stored, client.FieldOwner(agentrun.FieldManager))
+		err = r.Client.Update(ctx, stored, client.FieldOwner(agentrun.FieldManager))
+	} else if err = r.checkNameIsFree(ctx, g, stored); err == nil {
+		err = r.Client.Create(ctx, stored, client.FieldOwner(agentrun.FieldManager))
 	}
-	if err := r.checkNameIsFree(ctx, g, stored); err != nil {
-		return err
+	if err == nil {
+		g.configMap = stored
 	}
-	return r.Client.Create(ctx, stored, client.FieldOwner(agentrun.FieldManager))
+	return err
 }

@@ -206,6 +206,20 @@ func (f *fixture) checkRouting(configMap *corev1.ConfigMap) {
 	f.await(v1alpha1.EtcdGatewayDegraded, "has routes or fences")
 	f.patch(`spec: {gateway: {tlsSecretRef: {name: prod}}}`)
 	route()
+	f.checkFailedStoreIsRepeated()
+}
+
+func (f *fixture) checkFailedStoreIsRepeated() {
+	router, err := f.reconciler.Router(f.t.Context(), f.cluster)
+	must(f.t, err)
+	ctx, cancel := context.WithCancel(f.t.Context())
+	cancel()
+	routing := etcdgatewayapi.Routing{Fences: []etcdgatewayapi.Fence{{ID: "lost", Prefix: "/a", Deadline: time.Now().Add(time.Hour)}}}
+	for attempt := range 2 {
+		if router.Store(ctx, routing) == nil {
+			f.t.Errorf("attempt %d reports success, although nothing was written", attempt+1)
+		}
+	}
 }
 
 func (f *fixture) awaitRemoval(d *appsv1.Deployment) {
