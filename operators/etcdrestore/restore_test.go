@@ -291,6 +291,8 @@ func (f *fixture) checkRebuild(backup *v1alpha1.EtcdBackup) {
 	restore := f.request("rebuild", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}})
 	if got := f.secret(fleet, f.names.ClientCASecret()); !bytes.Equal(got.Data["tls.key"], f.etcd.CA.Key) {
 		f.t.Fatal("the client CA is not the old one")
+	} else if got.Immutable == nil || !*got.Immutable {
+		f.t.Error("the restored CA can be edited, unlike the original")
 	}
 	f.create(f.statefulSet())
 	f.finish(restore, "Restored")
