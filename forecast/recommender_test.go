@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -90,7 +91,7 @@ func TestAdviceHonoursMemoryPerCore(t *testing.T) {
 }
 
 // forecastScaleDown forecasts setting mode.down to Auto for the only tenant of a snapshot.
-func forecastScaleDown(t *testing.T, s *snapshot.Scaler) *report.Report {
+func forecastScaleDown(t *testing.T, s *snapshot.Scaler, newFields ...string) *report.Report {
 	t.Helper()
 	s.Namespace, s.Name, s.Tenant = "eu-1-general", "shop", "shop"
 	var file bytes.Buffer
@@ -99,10 +100,11 @@ func forecastScaleDown(t *testing.T, s *snapshot.Scaler) *report.Report {
 	must(t, errors.Join(out.Scaler(s), out.Close()))
 	w := newWorld()
 	w.snapshots["eu-1.snapshot"] = &fstest.MapFile{Data: file.Bytes()}
-	for revision, mode := range map[string]string{"old": "DryRun", "new": "Auto"} {
+	newSpec := strings.Join(append(newFields, "mode: {down: Auto}"), ", ")
+	for revision, spec := range map[string]string{"old": "mode: {down: DryRun}", "new": newSpec} {
 		cell(t, w, &datadriven.TestData{
 			Cmd: revision, CmdArgs: []datadriven.CmdArg{{Key: "eu-1/general"}},
-			Input: "kind: ClusterScaler\nmetadata: {name: shop}\nspec: {mode: {down: " + mode + "}}",
+			Input: "kind: ClusterScaler\nmetadata: {name: shop}\nspec: {" + spec + "}",
 		})
 	}
 	return w.report(t)
@@ -140,6 +142,17 @@ func TestForecastLowersCPUFurtherOnPackedNodes(t *testing.T) {
 	}
 	if unpacked, packed := finalCPU(false), finalCPU(true); unpacked < 1000 || packed >= 1000 {
 		t.Errorf("with peaks of 1000m, the request ends at %dm on packed nodes and at %dm on others", packed, unpacked)
+	}
+}
+
+func TestCPUBoundBelowUsageIsARiskOnPackedNodes(t *testing.T) {
+	for _, packed := range []bool{false, true} {
+		c := steadyComponent(weekHeader())
+		c.Packed, c.Began.Requests.CPU, c.Size.Requests.CPU = packed, quantity("300m"), quantity("300m")
+		r := forecastScaleDown(t, &snapshot.Scaler{Components: []snapshot.Component{c}}, "defaults: {bounds: {max: {cpu: 300m}}}")
+		if !r.Risky() {
+			t.Errorf("packed=%t is no risk: %+v", packed, r.Effects)
+		}
 	}
 }
 

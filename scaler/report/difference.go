@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -151,20 +152,20 @@ func (c *Outcome) description() string {
 
 // Riskier sorts by added OOM kills, downtime, rollbacks, CPU shortage and restarts, then by the change in requests.
 func Riskier(a, b *ComponentDifference) int {
-	increase := func(d *ComponentDifference, metric func(*Totals) int64) int64 {
-		return max(metric(&d.New.Side)-metric(&d.Old.Side), 0)
+	return cmp.Or(slices.Compare(b.regressions(), a.regressions()), cmp.Compare(b.magnitude(), a.magnitude()),
+		cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Scaler, b.Scaler), cmp.Compare(a.Component, b.Component))
+}
+
+// regressions returns by how much each measure of harm has grown, the most serious first.
+func (d *ComponentDifference) regressions() []int64 {
+	cpuShortage := d.New.ShortCPUSeconds - d.Old.ShortCPUSeconds
+	if d.Packed {
+		cpuShortage = 0
 	}
-	for _, metric := range [...]func(*Totals) int64{
-		func(s *Totals) int64 { return int64(s.Kills) }, func(s *Totals) int64 { return s.ShortMemorySeconds },
-		func(s *Totals) int64 { return int64(s.Regrets) },
-		func(s *Totals) int64 { return s.ShortCPUSeconds }, func(s *Totals) int64 { return int64(s.Restarts) },
-	} {
-		if order := cmp.Compare(increase(b, metric), increase(a, metric)); order != 0 {
-			return order
-		}
+	return []int64{
+		max(0, int64(d.New.Kills-d.Old.Kills)), max(0, d.New.ShortMemorySeconds-d.Old.ShortMemorySeconds),
+		max(0, int64(d.New.Regrets-d.Old.Regrets)), max(0, cpuShortage), max(0, int64(d.New.Restarts-d.Old.Restarts)),
 	}
-	return cmp.Or(cmp.Compare(b.magnitude(), a.magnitude()), cmp.Compare(a.Namespace, b.Namespace),
-		cmp.Compare(a.Scaler, b.Scaler), cmp.Compare(a.Component, b.Component))
 }
 
 // magnitude returns the absolute change in requests, in core-hours.

@@ -151,11 +151,16 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 	return result
 }
 
-// differenceOf describes the replays of a component under the old and the new rules.
-func differenceOf(scaler *snapshot.Scaler, c *snapshot.Component, old, next *replayResult) report.ComponentDifference {
+// differenceOf describes the replays of a component under the old and the new rules. p is the new policy.
+func differenceOf(
+	scaler *snapshot.Scaler, c *snapshot.Component, p *model.Policy, old, next *replayResult,
+) report.ComponentDifference {
+	// Usage above the request is intended only if packing has chosen that request; compare boost.Packable.
+	packable := p.Profile && !c.Replaced && c.Size.Limits.CPU == nil && p.CPU.Above == 0
+	capped := p.Max.CPU > 0 && next.to.Amount(model.CPU) >= p.Max.CPU
 	d := report.ComponentDifference{
 		Namespace: scaler.Namespace, Scaler: scaler.Name, Component: c.Name,
-		Packed: c.Packed && c.Size.Limits.CPU == nil, Old: old.toReport(), New: next.toReport(),
+		Packed: c.Packed && packable && !capped, Old: old.toReport(), New: next.toReport(),
 	}
 	d.Describe()
 	return d

@@ -78,7 +78,7 @@ func (s *Simulation) compareScaler(
 			diff.Unknown = append(diff.Unknown, component.Name+": "+component.Unknown)
 		default:
 			oldRun, newRun := s.compare(h, component, oldRules, newRules)
-			diff.Ruled = append(diff.Ruled, differenceOf(scaler, component, &oldRun, &newRun))
+			diff.Ruled = append(diff.Ruled, differenceOf(scaler, component, &newRules.policy, &oldRun, &newRun))
 		}
 		if !diff.Abandoned {
 			diff.notes.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)

@@ -131,7 +131,7 @@ func (s *Simulation) simulateScaler(
 		for _, at := range newRun.scaleDowns {
 			o.scaleDowns[at]++
 		}
-		if diff := differenceOf(scaler, component, &oldRun, &newRun); diff.Old.Differs(&diff.New) {
+		if diff := differenceOf(scaler, component, &newRules.policy, &oldRun, &newRun); diff.Old.Differs(&diff.New) {
 			o.differences = append(o.differences, diff)
 		}
 	}
