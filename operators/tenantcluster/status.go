@@ -127,6 +127,6 @@ func (r *Reconciler) emitStalledEvent(before, after *v1alpha1.TenantCluster) {
 func (r *Reconciler) emitUpgradeEvent(before, after *v1alpha1.TenantCluster) {
 	previous, u := before.Status.Upgrade, after.Status.Upgrade
 	if u != nil && (previous == nil || previous.Phase != u.Phase) {
-		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "Upgrade"+string(u.Phase), "Upgrade", "%.1000s", u.Message)
+		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "Upgrade"+string(u.Phase), "Upgrade", "%s", status.EventNote(u.Message))
 	}
 }

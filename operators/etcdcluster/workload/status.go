@@ -68,7 +68,7 @@ func (r *Reconciler) report(ctx context.Context, observed *v1alpha1.EtcdCluster,
 	old := apimeta.FindStatusCondition(observed.Status.Conditions, c.Type)
 	warns := c.Reason == v1alpha1.EtcdRolledBackReason || c.Reason == InUseReason
 	if err == nil && warns && (old == nil || old.Reason != c.Reason) {
-		r.Recorder.Eventf(observed, nil, corev1.EventTypeWarning, c.Reason, c.Type, "%.1000s", c.Message)
+		r.Recorder.Eventf(observed, nil, corev1.EventTypeWarning, c.Reason, c.Type, "%s", status.EventNote(c.Message))
 	}
 	return err
 }
