@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 func TestMain(m *testing.M) { scenario.Main(m) }
@@ -174,14 +174,17 @@ func TestLearnerIsPromotedAfterItsClaimWasDeleted(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/mirrors.md")
 	require.NoError(t, err)
 	_, commands, found := strings.Cut(string(page), "ns=fleet mirror=prod-learner\n")
-	require.True(t, found, "the reference has no commands")
+	if !found {
+		t.Fatal("the reference has no commands")
+	}
 	commands, _, _ = strings.Cut(commands, "```")
 	kubectl := s.Cluster.Kubectl(t.Context())
 	const prelude = `argv=("$@"); kubectl() { command "${argv[@]}" "$@"; }; `
 	shell := exec.CommandContext(t.Context(), "bash", append([]string{"-c", prelude + commands, "bash"}, kubectl.Args...)...)
 	shell.Dir, shell.Env = t.TempDir(), append(kubectl.Environ(), "ns="+s.Namespace, "mirror=dr")
-	out, err := shell.CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
 
 	s.awaitReady("etcdmirror/dr", "Promoted")
 	s.requireAllWrites()
