@@ -91,7 +91,7 @@ func caProblem(o Observed) problem {
 				name, dataEvidence(o), remedy, o.Cluster.Name)}
 		case ca.Invalid != "":
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
-				"Secret %s is invalid: %s; restore its keys tls.crt and tls.key", name, ca.Invalid)}
+				"Secret %s is invalid: %s; recreate it with the same labels and a valid tls.crt and tls.key", name, ca.Invalid)}
 		}
 	}
 	return problem{}
