@@ -35,7 +35,8 @@ func TestOneMemberIsReplacedAtATime(t *testing.T) {
 				pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 					{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 				}
-				if c.pods = append(c.pods, &pod); state == "doubtful" {
+				c.pods = append(c.pods, &pod)
+				if state == "doubtful" {
 					c.progress[name] = podresize.Progress{Step: podresize.Recreate}
 				}
 			}
