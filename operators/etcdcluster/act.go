@@ -21,10 +21,10 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/member"
-	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 const (
@@ -77,7 +77,7 @@ func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) erro
 	case !isTransientRefusal(err):
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to change the etcd cluster", "operation", operation, "subject", action.Name)
 		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, operation+"Failed", operation, "%s",
-			status.EventNote(action.Name+": "+member.DescribeError(err)))
+			conditions.EventNote(action.Name+": "+member.DescribeError(err)))
 	}
 	return err
 }

@@ -91,7 +91,7 @@ func (s *session) emitEvents(before, after *v1alpha1.EtcdCluster) {
 			continue
 		}
 		if eventType := eventTypeOf(previous, c); eventType != "" {
-			s.Recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", status.EventNote(c.Message))
+			s.Recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", conditions.EventNote(c.Message))
 		}
 	}
 }
@@ -119,5 +119,5 @@ func eventNote(p plan.Plan, action plan.Action) string {
 		return action.Name
 	}
 	message, _, _ := strings.Cut(step.Message, plan.LastErrorPrefix)
-	return status.EventNote(action.Name + ": " + message)
+	return conditions.EventNote(action.Name + ": " + message)
 }

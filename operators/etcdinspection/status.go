@@ -114,5 +114,5 @@ func (r *Reconciler) emitEvents(before, ei *v1alpha1.EtcdInspection) {
 }
 
 func (r *Reconciler) event(ei *v1alpha1.EtcdInspection, eventType, reason, action, message string) {
-	r.Recorder.Eventf(ei, nil, eventType, reason, action, "%s", status.EventNote(message))
+	r.Recorder.Eventf(ei, nil, eventType, reason, action, "%s", conditions.EventNote(message))
 }

@@ -110,14 +110,14 @@ func (r *Reconciler) emitReadyEvent(before, after *v1alpha1.TenantCluster) {
 		// A new tenant is expected not to be ready, and so is one that hibernates or wakes.
 		eventType = corev1.EventTypeWarning
 	}
-	r.Recorder.Eventf(after, nil, eventType, ready.Reason, ready.Type, "%s", status.EventNote(ready.Message))
+	r.Recorder.Eventf(after, nil, eventType, ready.Reason, ready.Type, "%s", conditions.EventNote(ready.Message))
 }
 
 func (r *Reconciler) emitStalledEvent(before, after *v1alpha1.TenantCluster) {
 	wasStalled := apimeta.IsStatusConditionTrue(before.Status.Conditions, v1alpha1.StalledCondition)
 	switch stalled := apimeta.FindStatusCondition(after.Status.Conditions, v1alpha1.StalledCondition); {
 	case stalled != nil && !wasStalled:
-		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, stalled.Reason, stalled.Type, "%s", status.EventNote(stalled.Message))
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, stalled.Reason, stalled.Type, "%s", conditions.EventNote(stalled.Message))
 	case stalled == nil && wasStalled && after.DeletionTimestamp.IsZero():
 		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "NotStalled", v1alpha1.StalledCondition,
 			"the tenant is no longer stalled")
@@ -127,6 +127,6 @@ func (r *Reconciler) emitStalledEvent(before, after *v1alpha1.TenantCluster) {
 func (r *Reconciler) emitUpgradeEvent(before, after *v1alpha1.TenantCluster) {
 	previous, u := before.Status.Upgrade, after.Status.Upgrade
 	if u != nil && (previous == nil || previous.Phase != u.Phase) {
-		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "Upgrade"+string(u.Phase), "Upgrade", "%s", status.EventNote(u.Message))
+		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "Upgrade"+string(u.Phase), "Upgrade", "%s", conditions.EventNote(u.Message))
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/report"
@@ -115,7 +116,7 @@ func (w *Writer) reportFailure(due time.Time, err error) {
 	if !w.lastFailed.Equal(due) {
 		w.lastFailed = due
 		w.Recorder.Eventf(w.Lease, nil, corev1.EventTypeWarning, "ReportFailed", "Report",
-			"Failed to write FleetReport %s, will retry: %.800s", nameOf(due), err.Error())
+			"%s", conditions.EventNote(fmt.Sprintf("Failed to write FleetReport %s, will retry: %v", nameOf(due), err)))
 	}
 }
 

@@ -92,6 +92,12 @@ func truncate(message string) string {
 	return strings.ToValidUTF8(message[:maxMessageBytes-len(ellipsis)], "") + ellipsis
 }
 
+// EventNote shortens a message for the note of an event. The API server rejects an event whose note has more bytes.
+func EventNote(message string) string {
+	const maxBytes = 1024
+	return strings.ToValidUTF8(message[:min(len(message), maxBytes)], "")
+}
+
 // KeepReadyGeneration marks Ready=True as a statement about an earlier generation. Call it after Set while an object
 // keeps serving during a rollout: `kubectl wait` then waits for the rollout to finish. Ready=False is left alone.
 func KeepReadyGeneration(obj Object, generation int64) {

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
@@ -68,7 +69,7 @@ func (r *Reconciler) report(ctx context.Context, observed *v1alpha1.EtcdCluster,
 	old := apimeta.FindStatusCondition(observed.Status.Conditions, c.Type)
 	warns := c.Reason == v1alpha1.EtcdRolledBackReason || c.Reason == InUseReason
 	if err == nil && warns && (old == nil || old.Reason != c.Reason) {
-		r.Recorder.Eventf(observed, nil, corev1.EventTypeWarning, c.Reason, c.Type, "%s", status.EventNote(c.Message))
+		r.Recorder.Eventf(observed, nil, corev1.EventTypeWarning, c.Reason, c.Type, "%s", conditions.EventNote(c.Message))
 	}
 	return err
 }

@@ -4,7 +4,6 @@ package status
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
@@ -77,7 +76,7 @@ func Announce(recorder events.EventRecorder, before, after conditions.Object, co
 	if c == nil || old != nil && old.Reason == c.Reason && old.Status == c.Status {
 		return false
 	}
-	recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", EventNote(c.Message))
+	recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", conditions.EventNote(c.Message))
 	return true
 }
 
@@ -86,12 +85,6 @@ func MarkRequestHandled(object client.Object, lastHandled *string) {
 	if request, ok := fluxmeta.ReconcileAnnotationValue(object.GetAnnotations()); ok {
 		*lastHandled = request
 	}
-}
-
-// EventNote shortens a message to the API server's limit for the note of an event.
-func EventNote(message string) string {
-	const maxBytes = 1024
-	return strings.ToValidUTF8(message[:min(len(message), maxBytes)], "")
 }
 
 // IgnoreConflict returns nil for a conflict. Use it where the newer object will trigger another reconcile.

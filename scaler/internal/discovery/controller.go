@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -26,6 +27,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
@@ -96,7 +98,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 			failure := r.ensure(ctx, &p, key, unclaimed[key.Name], refs)
 			delete(unclaimed, key.Name)
 			if failure != nil && !apierrors.HasStatusCause(failure, corev1.NamespaceTerminatingCause) {
-				r.recorder.Eventf(&p, nil, corev1.EventTypeWarning, "DiscoveryFailed", "Discover", "control plane %s: %.800v", key, failure)
+				r.recorder.Eventf(&p, nil, corev1.EventTypeWarning, "DiscoveryFailed", "Discover", "%s",
+					conditions.EventNote(fmt.Sprintf("control plane %s: %v", key, failure)))
 			}
 			err = errors.Join(err, failure)
 		}

@@ -32,6 +32,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -222,7 +223,7 @@ func (r *Reconciler) recordStorm(ctx context.Context, o *observed, t *target.Tar
 	if rec.Spec.DryRun {
 		reason = "ListStormFound"
 	}
-	r.recorder.Eventf(o.scaler, rec, "Warning", reason, "Protect", "%.1000s", rec.Spec.Reason)
+	r.recorder.Eventf(o.scaler, rec, "Warning", reason, "Protect", "%s", conditions.EventNote(rec.Spec.Reason))
 	rec.Status = v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseDecided, Effect: &v1alpha1.RuleEffect{Before: latest.load}}
 	o.records = append(o.records, rec)
 	return r.history.SetStatus(ctx, rec, rec.Status)

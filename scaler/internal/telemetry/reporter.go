@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +16,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -24,8 +24,6 @@ const (
 	// A recurring cause gets one event per causeEventInterval. The last maxRememberedCauses are tracked.
 	causeEventInterval  = time.Hour
 	maxRememberedCauses = 10_000
-	// maxNoteBytes leaves a margin below the 1 KiB that events.k8s.io accepts.
-	maxNoteBytes = 1000
 )
 
 // Reporter emits events and updates metrics. It is safe for concurrent use.
@@ -149,9 +147,7 @@ func (r *Reporter) warn(s Subject, rec *v1alpha1.ScalingRecord, reason, message 
 }
 
 func (r *Reporter) emit(s Subject, related runtime.Object, eventType, reason, action, note string) {
-	if len(note) > maxNoteBytes {
-		note = strings.ToValidUTF8(note[:maxNoteBytes], "") + " ..."
-	}
+	note = conditions.EventNote(note)
 	r.recorder.Eventf(s.Scaler, related, eventType, reason, action, "%s", note)
 	if s.Tenant != nil {
 		r.recorder.Eventf(s.Tenant, related, eventType, reason, action, "%s", note)
