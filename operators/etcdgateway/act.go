@@ -32,14 +32,14 @@ func (r *Reconciler) act(ctx context.Context, g *gateway) error {
 	if config.Routing, err = r.maintainRouting(ctx, g); err != nil {
 		return err
 	}
-	if err := g.recordProblem(r.storeConfig(ctx, g, config)); err != nil {
+	if err := g.recordWriteProblem(r.storeConfig(ctx, g, config)); err != nil {
 		return err
 	}
 	// The pods of an imported cluster cannot be rendered without spec.gateway, which names their TLS Secret.
 	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) {
-		err = g.recordProblem(r.applyObjects(ctx, g))
+		err = g.recordWriteProblem(r.applyObjects(ctx, g))
 	}
-	err = errors.Join(err, g.recordProblem(r.applyBackendCredentials(ctx, g)))
+	err = errors.Join(err, g.recordWriteProblem(r.applyBackendCredentials(ctx, g)))
 	g.ConfigVersion, g.Problem = g.config.Version, cmp.Or(g.Problem, g.backendProblem, g.replicaFailure())
 	g.Backends, g.Routes = g.describeRouting()
 	for i, ack := range r.push(ctx, g) {

@@ -23,6 +23,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
@@ -162,6 +163,15 @@ func (g *gateway) recordProblem(err error) error {
 	return err
 }
 
+// recordWriteProblem also records the internal error with which a failing admission webhook blocks a write. It can last,
+// and must not freeze the status of the replicas.
+func (g *gateway) recordWriteProblem(err error) error {
+	if apierrors.IsInternalError(err) {
+		err = userError(err.Error())
+	}
+	return g.recordProblem(err)
+}
+
 func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdCluster, next *v1alpha1.EtcdGatewayStatus) error {
 	last, after := before.Status.Gateway, before.DeepCopy()
 	after.Status.Gateway = next
@@ -174,7 +184,7 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdCluster, n
 			kind = corev1.EventTypeWarning
 		}
 		r.Recorder.Eventf(after, nil, kind, "Gateway"+string(next.Phase), "Reconcile", "%s",
-			cmp.Or(next.Message, "the gateway is ready"))
+			conditions.EventNote(cmp.Or(next.Message, "the gateway is ready")))
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -180,8 +182,33 @@ func testImported(f *fixture) {
 		t.Errorf("the Deployment has generation %d after the statuses %+v, %+v and %+v", d.Generation, first, second, third)
 	}
 	f.checkRouting(users)
+	f.checkFailingWebhook()
 	f.patch(`spec: {gateway: null}`)
 	f.awaitRemoval(d)
+}
+
+func (f *fixture) checkFailingWebhook() {
+	untrusted := httptest.NewTLSServer(nil)
+	defer untrusted.Close()
+	hook := &admissionregistrationv1.ValidatingWebhookConfiguration{}
+	must(f.t, yaml.UnmarshalStrict(fmt.Appendf(nil, `
+metadata: {name: failing}
+webhooks:
+- name: failing.metapilot.io
+  clientConfig: {url: %q}
+  rules: [{apiGroups: [""], apiVersions: [v1], resources: [configmaps], operations: [CREATE, UPDATE]}]
+  admissionReviewVersions: [v1]
+  sideEffects: None`, untrusted.URL), hook), f.Create(f.t.Context(), hook))
+	f.eventually(func(ctx context.Context) error {
+		if f.Create(ctx, &corev1.ConfigMap{ObjectMeta: named("default", "probe")}, client.DryRunAll) == nil {
+			return fmt.Errorf("the webhook %s is not called yet", hook.Name)
+		}
+		return nil
+	})
+	f.patch(`spec: {gateway: {presets: [Events]}}`)
+	f.await(v1alpha1.EtcdGatewayDegraded, "failing.metapilot.io")
+	must(f.t, f.Delete(f.t.Context(), hook))
+	f.await(v1alpha1.EtcdGatewayReady, "")
 }
 
 func (f *fixture) checkRouting(configMap *corev1.ConfigMap) {
