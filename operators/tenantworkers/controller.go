@@ -4,6 +4,7 @@ package tenantworkers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"sync"
@@ -106,7 +107,7 @@ func (r *Reconciler) getOrForget(ctx context.Context, key client.ObjectKey) (*v1
 	err := r.Client.Get(ctx, key, tc)
 	if err != nil || !isServing(tc) || !plan.Wanted(tc) && tc.Status.Workers == nil {
 		r.schedules.Delete(key)
-		return nil, client.IgnoreNotFound(err)
+		return nil, errors.Join(client.IgnoreNotFound(err), r.reportNotServing(ctx, tc))
 	}
 	return tc, nil
 }

@@ -13,6 +13,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,10 +36,12 @@ func TestOnAControlPlane(t *testing.T) {
 		{"built-in add-ons are applied", testBuiltins},
 		{"budgets need two nodes, and yield to a user's", testBudgets},
 		{"drift is repaired", testRepair},
+		{"an outage withdraws the last result", testOutage},
 		{"referenced add-ons are applied and pruned", testReferenced},
 		{"labeled objects and managed Secrets are not read", testUntrusted},
 		{"a CA bundle is reported once pods have it", testBundle},
 		{"disabled add-ons are deleted", testDisable},
+		{"objects that stay do not block pruning", testPruneBehindKeptObjects},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { step.run(t, f) }) {
 			return
@@ -116,6 +119,18 @@ func testBuiltins(t *testing.T, f *fixture) {
 	}
 	if status.Workers.Version != "v1.36.3" || status.Workers.CABundleDigest != plan.Digest(string(f.ca.Cert)) {
 		t.Errorf("status: %+v", status.Workers)
+	}
+}
+
+func testOutage(t *testing.T, f *fixture) {
+	for _, available := range []metav1.ConditionStatus{metav1.ConditionFalse, metav1.ConditionTrue} {
+		tc := f.tenant(t)
+		apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.AvailableCondition).Status = available
+		must(t, f.Status().Update(t.Context(), tc))
+		got := apimeta.FindStatusCondition(f.reconcile(t, 0).Status.Conditions, v1alpha1.AddonsReadyCondition)
+		if (got.Reason == "TenantNotServing") != (available == metav1.ConditionFalse) {
+			t.Errorf("with Available=%s: got %+v", available, got)
+		}
 	}
 }
 

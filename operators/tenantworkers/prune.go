@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -29,8 +30,23 @@ const (
 
 var configMaps = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 
-// maxPruned bounds the objects that one sync remembers for pruning. The next sync finds the rest.
+// maxPruned bounds the objects that one sync remembers for pruning. Later syncs find the rest.
 const maxPruned = 500
+
+type unwantedObject struct {
+	resource        schema.GroupVersionResource
+	namespace, name string
+}
+
+// rememberUnwanted keeps a random sample, because the first objects of each list may be ones that must not be pruned.
+func (s *syncer) rememberUnwanted(object unwantedObject) {
+	s.unwantedCount++
+	if len(s.unwanted) < maxPruned {
+		s.unwanted = append(s.unwanted, object)
+	} else if i := rand.IntN(s.unwantedCount); i < maxPruned {
+		s.unwanted[i] = object
+	}
+}
 
 func (s *syncer) readInventory(ctx context.Context) ([]string, error) {
 	inventory, err := s.api.dynamic.Resource(configMaps).Namespace(metav1.NamespaceSystem).Get(ctx, inventoryName, metav1.GetOptions{})
@@ -95,8 +111,8 @@ func (s *syncer) list(ctx context.Context, resource schema.GroupVersionResource)
 			}
 			key := objectKey{resource.GroupResource(), o.Namespace, o.Name}
 			count++
-			if s.owners[key] == "" && o.DeletionTimestamp == nil && len(s.unwanted) < maxPruned {
-				s.unwanted[key] = resource
+			if s.owners[key] == "" && o.DeletionTimestamp == nil {
+				s.rememberUnwanted(unwantedObject{resource, o.Namespace, o.Name})
 			}
 			return nil
 		})
@@ -116,12 +132,12 @@ func appliedByUs(object metav1.Object) bool {
 
 func (s *syncer) prune(ctx context.Context, addons []plan.Addon) {
 	mayPrune := plan.MayPrune(addons, s.results)
-	for key, resource := range s.unwanted {
-		live, err := s.api.dynamic.Resource(resource).Namespace(key.namespace).Get(ctx, key.name, metav1.GetOptions{})
+	for _, o := range s.unwanted {
+		live, err := s.api.dynamic.Resource(o.resource).Namespace(o.namespace).Get(ctx, o.name, metav1.GetOptions{})
 		if err != nil { // The next sync tries again.
 			continue
 		}
-		t, object := target{live, resource}, plan.Object(live.Object)
+		t, object := target{live, o.resource}, plan.Object(live.Object)
 		if !mayPrune(object) || object.Addon() == "" || !appliedByUs(live) {
 			continue
 		}

@@ -45,6 +45,19 @@ func (r *Reconciler) reportError(ctx context.Context, tc *v1alpha1.TenantCluster
 	})
 }
 
+// reportNotServing withdraws the last result while the add-ons cannot be checked. The tenant's conditions have the cause.
+func (r *Reconciler) reportNotServing(ctx context.Context, tc *v1alpha1.TenantCluster) error {
+	if isServing(tc) || apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.AddonsReadyCondition) == nil {
+		return nil
+	}
+	return status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) {
+		r.setCondition(&latest.Status, tc.Generation, metav1.Condition{
+			Type: v1alpha1.AddonsReadyCondition, Status: metav1.ConditionUnknown, Reason: "TenantNotServing",
+			Message: "the add-ons are checked again when the tenant's API is available",
+		})
+	})
+}
+
 func (r *Reconciler) setCondition(s *v1alpha1.TenantClusterStatus, generation int64, c metav1.Condition) {
 	c.ObservedGeneration, c.LastTransitionTime = generation, metav1.NewTime(r.Clock.Now())
 	apimeta.SetStatusCondition(&s.Conditions, c)

@@ -55,8 +55,9 @@ type syncer struct {
 	owners  map[objectKey]string // the add-on that wants an object
 	live    map[objectKey]target // the wanted objects that exist
 	results map[string]plan.Result
-	// unwanted has the objects that Metapilot has applied for no current add-on.
-	unwanted map[objectKey]schema.GroupVersionResource
+	// unwanted is a sample of the unwantedCount objects that Metapilot has applied for no current add-on.
+	unwanted      []unwantedObject
+	unwantedCount int
 	// exceeded is the error of the first list that exceeded the connection's size or request limits.
 	exceeded error
 }
@@ -65,7 +66,7 @@ type syncer struct {
 func (api *tenantAPI) sync(ctx context.Context, addons []plan.Addon) (map[string]plan.Result, error) {
 	s := &syncer{
 		api: api, targets: map[string][]target{}, owners: map[objectKey]string{}, live: map[objectKey]target{},
-		results: map[string]plan.Result{}, unwanted: map[objectKey]schema.GroupVersionResource{},
+		results: map[string]plan.Result{},
 	}
 	for _, addon := range addons {
 		s.resolve(ctx, addon)
