@@ -8,6 +8,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/calendar"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -155,8 +156,8 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 func differenceOf(
 	scaler *snapshot.Scaler, c *snapshot.Component, p *model.Policy, old, next *replayResult,
 ) report.ComponentDifference {
-	// Usage above the request is intended only if packing has chosen that request; compare boost.Packable.
-	packable := p.Profile && !c.Replaced && c.Size.Limits.CPU == nil && p.CPU.Above == 0
+	// Usage above the request is intended only if packing has chosen that request.
+	packable := boost.SettingsAllowPacking(p, plan.SizeOf(c.Size), c.Replaced)
 	capped := p.Max.CPU > 0 && next.to.Amount(model.CPU) >= p.Max.CPU
 	d := report.ComponentDifference{
 		Namespace: scaler.Namespace, Scaler: scaler.Name, Component: c.Name,

@@ -25,10 +25,16 @@ func Possible(o *model.Observed) bool {
 }
 
 // Packable reports whether a component's CPU request may be lower than its peaks on a packed node, where usage above
-// the request is normal. A CPU limit would throttle those peaks, and a user's threshold would trigger a boost.
+// the request is normal.
 func Packable(o *model.Observed, p *model.Policy) bool {
-	return p.Profile && !o.Replaced && o.Size.Limits.CPU == 0 && p.CPU.Above == 0 &&
+	return SettingsAllowPacking(p, o.Size, o.Replaced) &&
 		o.Profile.CPU.Mean > 0 && o.Profile.HistoryProblem(model.CPU, o.Now, p.History) == ""
+}
+
+// SettingsAllowPacking is the part of Packable that needs no usage history. A CPU limit would throttle the peaks, and a
+// user's threshold would trigger a boost.
+func SettingsAllowPacking(p *model.Policy, size model.Size, replaced bool) bool {
+	return p.Profile && !replaced && size.Limits.CPU == 0 && p.CPU.Above == 0
 }
 
 const (

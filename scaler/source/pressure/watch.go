@@ -44,7 +44,9 @@ func events(config *rest.Config, namespace, kind, reason string) (toolscache.Lis
 
 // Start watches pods, nodes and events until ctx ends. It needs no callback, because pod changes trigger a reconcile.
 func (s *Source) Start(ctx context.Context, _ func()) error {
-	handler := toolscache.ResourceEventHandlerFuncs{AddFunc: s.observe, UpdateFunc: func(_, o any) { s.observe(o) }}
+	handler := toolscache.ResourceEventHandlerFuncs{
+		AddFunc: s.observe, UpdateFunc: func(_, o any) { s.observe(o) }, DeleteFunc: s.observeDeletion,
+	}
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Node{}} {
 		informer, err := s.informers.GetInformer(ctx, kind)
 		if err == nil {
@@ -115,6 +117,22 @@ func (s *Source) observeNode(o *corev1.Node) {
 		case n != nil && n.pressureTo.IsZero():
 			n.pressureTo = c.LastTransitionTime.Time
 		}
+	}
+}
+
+// observeDeletion ends the pressure of a deleted node, which no longer reports its conditions.
+func (s *Source) observeDeletion(object any) {
+	if missed, ok := object.(toolscache.DeletedFinalStateUnknown); ok {
+		object = missed.Obj
+	}
+	node, ok := object.(*corev1.Node)
+	if !ok {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if n := s.nodes[node.Name]; n != nil && n.pressureTo.IsZero() {
+		n.pressureTo = s.clock.Now()
 	}
 }
 
