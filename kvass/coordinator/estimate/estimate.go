@@ -150,15 +150,14 @@ func (e *Estimator) probeClass(now time.Time, t *discovery.Target) *class {
 	}
 	if c.started < probesPerClass {
 		c.started++
-		e.prober.start(t, func(load Load, ok bool) { e.recordProbe(t, load, ok) })
+		e.prober.start(t, func(load Load, ok bool) { e.recordProbe(t, c, load, ok) })
 	}
 	return c
 }
 
-func (e *Estimator) recordProbe(t *discovery.Target, load Load, ok bool) {
+func (e *Estimator) recordProbe(t *discovery.Target, c *class, load Load, ok bool) {
 	e.lock.Lock()
 	defer e.lock.Unlock()
-	c := e.classes[t.Class]
 	c.finished++
 	if _, known := e.known[t.Series]; ok && !known {
 		e.known[t.Series] = load
@@ -178,16 +177,19 @@ func (e *Estimator) notify() {
 
 // prune drops the data of removed targets once they outnumber the current ones.
 func (e *Estimator) prune(targets []discovery.Target) {
-	if max(len(e.known), len(e.tracked)) <= 2*len(targets)+1000 {
+	if max(len(e.known), len(e.tracked), len(e.classes)) <= 2*len(targets)+1000 {
 		return
 	}
 	kept := make(map[wire.Key]Load, len(targets))
+	classInUse := map[uint64]bool{}
 	for i := range targets {
+		classInUse[targets[i].Class] = true
 		if load, ok := e.known[targets[i].Series]; ok {
 			kept[targets[i].Series] = load
 		}
 	}
 	e.known = kept
+	maps.DeleteFunc(e.classes, func(id uint64, _ *class) bool { return !classInUse[id] })
 	maps.DeleteFunc(e.tracked, func(series wire.Key, _ lastProbe) bool { return kept[series].Source == "" })
 }
 
