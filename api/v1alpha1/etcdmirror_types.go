@@ -166,6 +166,9 @@ const (
 	MirrorPromoted = "Promoted"
 )
 
+// NoCopyReason is the reason of Promotable=False for a standby without any data of the mirror. Force does not help.
+const NoCopyReason = "NoCopy"
+
 // Condition types of an EtcdMirror, besides Ready, Reconciling and Stalled.
 const (
 	// PromotableCondition is true if the standby holds a complete copy, however old.

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // testPromote stands in for the controller, which operators/etcdmirror tests.
@@ -25,6 +26,9 @@ func (f etcdFixture) testPromote(t *testing.T) {
 	}
 	f.check(t, map[string]string{"promote dr --yes --force": "error: has not started", "promote main": "error: no EtcdMirror main"})
 	m.Status = v1alpha1.EtcdMirrorStatus{Phase: v1alpha1.MirrorMirroring, PossibleLoss: "any key\x1b[2J"}
+	conditions.Set(m, time.Now(), conditions.IsNot(v1alpha1.PromotableCondition, v1alpha1.NoCopyReason, "no data"))
+	require.NoError(t, f.Status().Update(t.Context(), m))
+	f.check(t, map[string]string{"promote dr --force --dry-run": "error: has nothing to promote"})
 	conditions.Set(m, time.Now(), conditions.IsNot(v1alpha1.PromotableCondition, "CopyIncomplete", "no complete copy"))
 	if err := f.Status().Update(t.Context(), m); err != nil {
 		t.Fatal(err)

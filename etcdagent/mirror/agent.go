@@ -168,6 +168,7 @@ func (a *Agent) publish(s state) {
 	lowest, highest := s.revisions()
 	a.update(func(status *agentapi.MirrorStatus) {
 		status.Started, status.Complete, status.Revision = s.epoch > 0, s.complete(), lowest
+		status.NoCopy = s.epoch == 0
 		status.SourceRevision = max(status.SourceRevision, s.progress.SourceRevision, highest)
 		status.SyncedUntil, status.Check, status.RevisionCheck = s.progress.SyncedUntil, s.progress.Check, s.progress.RevisionCheck
 		if s.owner.Phase == promoted {

@@ -115,6 +115,7 @@ func (l *Learner) readLearner(ctx context.Context) int64 {
 	hasData := l.hasData()
 	l.update(func(s *agentapi.MirrorStatus) {
 		s.Leader, s.Started, s.Complete, s.Revision = true, s.Started || hasData, hasData, values[0]
+		s.NoCopy = !hasData
 	})
 	return values[1]
 }

@@ -54,6 +54,7 @@ func (a *Agent) refreshState(ctx context.Context, target *replica.Member) (state
 		return s, err
 	case s.epoch == 0: // No mirror has used the target yet.
 	case s.owner.ID != a.options.ID:
+		a.publish(state{})
 		return s, agentapi.Refuse(agentapi.ReasonTargetNotEmpty,
 			"the target has the data of the mirror %.100q; use an empty target", s.owner.ID)
 	case !slices.Equal(s.owner.Prefixes, a.options.Prefixes):

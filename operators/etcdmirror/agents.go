@@ -63,7 +63,7 @@ func (s *state) client(pod string) *agentapi.Client {
 func reportOf(status agentapi.MirrorStatus) *plan.Report {
 	report := &plan.Report{
 		Refusal: agentrun.AsProblem(status.Refusal), Started: status.Started, Leader: status.Leader,
-		Complete: status.Complete, Promoted: status.Promoted, SourceReachable: status.SourceReachable,
+		Complete: status.Complete, NoCopy: status.NoCopy, Promoted: status.Promoted, SourceReachable: status.SourceReachable,
 		CopiedKeys: status.CopiedKeys, Revision: status.Revision, SourceRevision: status.SourceRevision,
 		TargetRevision: status.TargetRevision, SyncedUntil: status.SyncedUntil, TargetClusterID: status.TargetClusterID,
 		Check: checkOf(status.Check), RevisionCheck: checkOf(status.RevisionCheck),

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -22,7 +23,9 @@ const ends = "source: {name: prod}, target: {name: standby}"
 
 func TestController(t *testing.T) {
 	e := newEnvironment(t)
-	for name, run := range map[string]func(*fixture){"keys": testKeys, "learner": testLearner, "rules": testValidation} {
+	for name, run := range map[string]func(*fixture){
+		"keys": testKeys, "learner": testLearner, "lost": testLostStandby, "rules": testValidation,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run(e.newFixture(t, name))
@@ -70,6 +73,22 @@ func testKeys(f *fixture) {
 	must(t, f.patch("spec: {promote: {}}"))
 	f.await("dr", "Promoted", fmt.Sprint("every write after revision ", last))
 	f.requirePromoted(3)
+}
+
+func testLostStandby(f *fixture) {
+	t, ctx := f.t, f.t.Context()
+	must(t, f.create(kind, "dr", "{"+ends+"}"))
+	f.runRestore()
+	f.await("dr", "InSync", "")
+	f.write("/1")
+	f.source.Members[0].Kill()
+	_, err := f.target.Client().Delete(ctx, "\x00", clientv3.WithFromKey())
+	must(t, err)
+	f.awaitStatus("dr", "the loss", func(s v1alpha1.EtcdMirrorStatus) bool {
+		return apimeta.IsStatusConditionFalse(s.Conditions, v1alpha1.PromotableCondition)
+	})
+	must(t, f.patch("spec: {promote: {force: true}}"))
+	f.await("dr", "NoCopy", "nothing to promote")
 }
 
 func testLearner(f *fixture) {

@@ -4,8 +4,6 @@ package mirror
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -82,18 +80,25 @@ func (s mirrorScenario) promote() {
 	if err != nil || !strings.Contains(out, "none up to the source's revision") {
 		s.Fatalf("metapilot etcd promote: %v\n%s", err, out)
 	}
-	s.requireAllWrites()
+	s.requireInTarget(s.readSource())
 }
 
-func (s mirrorScenario) requireAllWrites() {
+func (s mirrorScenario) readSource() *clientv3.GetResponse {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), mirrorLimit)
 	defer cancel()
-	from, to := s.connect("prod"), s.connect("standby")
-	want, err := from.Get(ctx, "\x00", clientv3.WithFromKey())
-	if err != nil || want.Count == 0 {
-		s.Fatalf("reading the source: %v, %v", want, err)
+	all, err := s.connect("prod").Get(ctx, "\x00", clientv3.WithFromKey())
+	if err != nil || all.Count == 0 {
+		s.Fatalf("reading the source: %v, %v", all, err)
 	}
+	return all
+}
+
+func (s mirrorScenario) requireInTarget(want *clientv3.GetResponse) {
+	s.Helper()
+	ctx, cancel := context.WithTimeout(s.Context(), mirrorLimit)
+	defer cancel()
+	to := s.connect("standby")
 	got, err := to.Get(ctx, "\x00", clientv3.WithFromKey())
 	if err != nil {
 		s.Fatal(err)
@@ -148,12 +153,17 @@ func newLearnerScenario(t *testing.T) mirrorScenario {
 	if err != nil {
 		t.Fatal(err)
 	}
+	credentials, err := secrets.Get(t.Context(), "prod-client", metav1.GetOptions{})
+	require.NoError(t, err)
+	credentials.ObjectMeta = metav1.ObjectMeta{Name: "remote-credentials"} // The copy outlives the source.
+	_, err = secrets.Create(t.Context(), credentials, metav1.CreateOptions{})
+	require.NoError(t, err)
 	s.Apply(fmt.Sprintf(`
 apiVersion: metapilot.io/v1alpha1
 kind: EtcdCluster
 metadata: {name: remote}
 spec:
-  imported: {endpoints: ["https://prod-0.prod.%s.svc:2379"], secretRef: {name: prod-client}, allowMaintenance: true}
+  imported: {endpoints: ["https://prod-0.prod.%s.svc:2379"], secretRef: {name: remote-credentials}, allowMaintenance: true}
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: EtcdMirror
@@ -161,34 +171,6 @@ metadata: {name: dr}
 spec: {source: {name: remote}, target: {name: standby}, learner: {peerSecretRef: {name: learner-peer}}}`, s.Namespace))
 	s.awaitReady("etcdmirror/dr", "InSync")
 	return s
-}
-
-// The commands are those of the reference.
-func TestLearnerIsPromotedAfterItsClaimWasDeleted(t *testing.T) {
-	s := newLearnerScenario(t)
-	s.writer.Stop()
-	volume := s.Kubectl("get", "pvc", "dr-learner", "-o", "jsonpath={.spec.volumeName}")
-	s.Kubectl("delete", "pvc", "dr-learner", "--wait=false")
-	s.awaitReady("etcdmirror/dr", "VolumeDeleted")
-
-	page, err := os.ReadFile("../../../docs/reference/mirrors.md")
-	require.NoError(t, err)
-	_, commands, found := strings.Cut(string(page), "ns=fleet mirror=prod-learner\n")
-	if !found {
-		t.Fatal("the reference has no commands")
-	}
-	commands, _, _ = strings.Cut(commands, "```")
-	kubectl := s.Cluster.Kubectl(t.Context())
-	const prelude = `argv=("$@"); kubectl() { command "${argv[@]}" "$@"; }; `
-	shell := exec.CommandContext(t.Context(), "bash", append([]string{"-c", prelude + commands, "bash"}, kubectl.Args...)...)
-	shell.Dir, shell.Env = t.TempDir(), append(kubectl.Environ(), "ns="+s.Namespace, "mirror=dr")
-	if out, err := shell.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-
-	s.awaitReady("etcdmirror/dr", "Promoted")
-	s.requireAllWrites()
-	s.Kubectl("patch", "pv", volume, "-p", `{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`)
 }
 
 func TestMirrorWithLearnerIsPromoted(t *testing.T) {

@@ -105,6 +105,8 @@ type MirrorStatus struct {
 	Leader bool `json:"leader,omitempty"`
 	// Complete is true if the standby holds what the source had at a checkpoint, and false during a copy.
 	Complete bool `json:"complete,omitempty"`
+	// NoCopy is true if the standby was read, and has no data of this mirror: it is new, or has lost them.
+	NoCopy bool `json:"noCopy,omitempty"`
 	// CopiedKeys counts the keys that this replica's latest copy has processed.
 	CopiedKeys int64 `json:"copiedKeys,omitempty"`
 	// Revision is the source's revision up to which the standby has every change.

@@ -32,6 +32,8 @@ func CheckPromotable(m *v1alpha1.EtcdMirror, force bool) error {
 	switch {
 	case c == nil || m.Status.Phase == v1alpha1.MirrorPreflight:
 		return fmt.Errorf("EtcdMirror %s has not started, so there is nothing to promote; see its Ready condition", m.Name)
+	case c.Reason == v1alpha1.NoCopyReason:
+		return fmt.Errorf("EtcdMirror %s has nothing to promote: %s", m.Name, render.Sanitize(c.Message))
 	case m.Status.Phase == v1alpha1.MirrorMirroring && c.Status != metav1.ConditionTrue && !force:
 		return fmt.Errorf("EtcdMirror %s is not promotable: %s; pass --force to accept that", m.Name, render.Sanitize(c.Message))
 	}

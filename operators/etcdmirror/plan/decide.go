@@ -79,7 +79,7 @@ func bestInformed(agents []Agent) Agent {
 			return 0
 		}
 		r := a.Report
-		bestFirst := []bool{r.Promoted, r.Leader, r.Started && r.SourceReachable, r.Started, true}
+		bestFirst := []bool{r.Promoted, r.Leader, r.Started && r.SourceReachable, r.Started, r.NoCopy, true}
 		return len(bestFirst) - slices.Index(bestFirst, true) // The first criterion that holds sets the rank.
 	}
 	if len(agents) == 0 {

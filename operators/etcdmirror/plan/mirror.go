@@ -27,7 +27,16 @@ func (d *decision) mirror() phase.Outcome {
 		d.requestChecks()
 		return phase.First(d.checkSetup, d.checkAdvancing, d.checkConsistent, d.checkLag)
 	}
-	return d.checkPromotable()
+	return phase.First(d.checkCopyExists, d.checkPromotable)
+}
+
+// checkCopyExists also stops a forced promotion, which could never finish.
+func (d *decision) checkCopyExists() phase.Outcome {
+	if d.agent.Report.NoCopy {
+		return stall(v1alpha1.NoCopyReason, "there is nothing to promote: %s. Delete this EtcdMirror, or remove spec.promote, "+
+			"so that a later, partial copy is not promoted", noCopyMessage)
+	}
+	return phase.Proceed()
 }
 
 func (d *decision) checkPromotable() phase.Outcome {
@@ -111,6 +120,8 @@ func (d *decision) promote() phase.Outcome {
 	}
 	d.plan.Promote = d.agent.Name
 	switch {
+	case r.NoCopy:
+		return d.checkCopyExists()
 	case !r.Complete && !d.forced():
 		return stall(IncompleteReason, "the promotion waits for a copy to finish; set spec.promote.force to accept an "+
 			"incomplete one")

@@ -68,6 +68,7 @@ type Report struct {
 	Started         bool                          `json:"started"`
 	Leader          bool                          `json:"leader"`
 	Complete        bool                          `json:"complete"`
+	NoCopy          bool                          `json:"noCopy"`
 	Promoted        bool                          `json:"promoted"`
 	SourceReachable bool                          `json:"sourceReachable"`
 	CopiedKeys      int64                         `json:"copiedKeys"`
@@ -81,6 +82,9 @@ type Report struct {
 	RevisionCheck   *v1alpha1.MirrorCheck         `json:"revisionCheck"`
 	Learner         *v1alpha1.MirrorLearnerStatus `json:"learner"`
 }
+
+// knowsStandby reports whether the agent has read the standby. The report may be nil.
+func (r *Report) knowsStandby() bool { return r != nil && (r.Started || r.NoCopy) }
 
 // Workload is what to do with the agents' objects.
 type Workload string

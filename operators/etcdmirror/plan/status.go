@@ -33,7 +33,7 @@ func (d *decision) record() {
 	if s.SyncedUntil != nil {
 		s.Lag = &metav1.Duration{Duration: max(0, now.Sub(s.SyncedUntil.Time)).Truncate(time.Second)}
 	}
-	if r != nil && r.Started {
+	if r.knowsStandby() {
 		s.PossibleLoss = possibleLoss(s, r.Complete)
 		if r.Complete && d.hasDifferences() {
 			s.PossibleLoss = "any key that differs, because " + d.differences() + "; besides those, " + s.PossibleLoss
@@ -98,8 +98,12 @@ func (d *decision) differences() string {
 		c.Revision, strings.Join(c.Examples, ", "), c.Differences)
 }
 
+const noCopyMessage = "the standby has no data of this mirror; if the source is lost, restore a backup"
+
 func (d *decision) promotable() metav1.Condition {
 	switch {
+	case d.agent.Report.NoCopy:
+		return phase.Condition(v1alpha1.PromotableCondition, false, v1alpha1.NoCopyReason, noCopyMessage)
 	case !d.isComplete():
 		return phase.Condition(v1alpha1.PromotableCondition, false, IncompleteReason, "the standby has no complete copy")
 	case d.hasDifferences():
@@ -110,7 +114,7 @@ func (d *decision) promotable() metav1.Condition {
 
 // dataConditions returns Promotable and Consistent. It omits one that is unknown, which keeps its stored value.
 func (d *decision) dataConditions() (all []metav1.Condition) {
-	if r := d.agent.Report; r != nil && r.Started {
+	if d.agent.Report.knowsStandby() {
 		all = append(all, d.promotable())
 	}
 	switch c := d.status.LastCheck; {

@@ -29,6 +29,10 @@ layers:
   catchingUp: {mirror: {spec: {promote: {}}, status: {phase: CatchingUp}}}
   promoting: {mirror: {spec: {promote: {}}, status: {phase: Promoting}}}
   differs: {agents: [{report: {check: {revision: 99, differences: 2, examples: [/a]}}}]}
+  lost:
+    mirror: {status: {possibleLoss: none, conditions: [{type: Promotable, status: "True", reason: CopyComplete, observedGeneration: 1}]}}
+    agents: [{report: {noCopy: true, started: false, complete: false, revision: 0, syncedUntil: "0001-01-01T00:00:00Z"}}]
+  forced: {mirror: {spec: {promote: {force: true}}}}
 cases:
 - {name: a new mirror starts no agent yet, given: {mirror: {status: {phase: ""}}, agents: []}, want: Preflight Reconciling/Preflight}
 - {name: missing source, with: [preflight], given: {source: null}, want: Preflight Stalled/ClusterUnavailable}
@@ -89,6 +93,13 @@ cases:
   want: Mirroring Reconciling/Starting Run
   status: '"lag":"1h0m0s"'
 - {name: link cut, with: [cut], want: Mirroring Reconciling/SourceUnreachable Run, status: '"type":"Promotable","status":"True"'}
+- {name: lost standby, with: [cut, lost], want: Mirroring Reconciling/SourceUnreachable Run, status: '"type":"Promotable","status":"False"'}
+- {name: lost learner, with: [learner, cut, lost], want: Mirroring Reconciling/SourceUnreachable Run, status: any key may be missing}
+- name: an agent that has not read the standby changes nothing
+  with: [cut, lost]
+  given: {agents: [{report: {noCopy: false}}]}
+  want: Mirroring Reconciling/SourceUnreachable Run
+  status: '"type":"Promotable","status":"True"'
 - {name: differences, with: [differs], want: Mirroring Stalled/ContentMismatch Run, status: '"type":"Consistent","status":"False"'}
 - name: differences are a possible loss
   with: [differs]
@@ -118,6 +129,8 @@ cases:
   want: Mirroring Stalled/CopyIncomplete Run
 - {name: differences are not promoted, with: [promote, differs], want: Mirroring Stalled/ContentMismatch Run}
 - {name: unless forced, with: [differs], given: {mirror: {spec: {promote: {force: true}}}}, want: CatchingUp Reconciling/CatchingUp Run}
+- {name: force needs some data, with: [cut, lost, forced], want: Mirroring Stalled/NoCopy Run, status: nothing to promote}
+- {name: standby lost during the promotion, with: [cut, lost, promoting, forced], want: Promoting Stalled/NoCopy Run promote=b}
 - {name: waits for the last writes, with: [catchingUp], want: CatchingUp Reconciling/CatchingUp Run}
 - name: has the last writes
   with: [catchingUp]
