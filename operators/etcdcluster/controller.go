@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
@@ -59,7 +60,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	ec := &v1alpha1.EtcdCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, ec); client.IgnoreNotFound(err) != nil {
 		return reconcile.Result{}, err
-	} else if err != nil || !ec.DeletionTimestamp.IsZero() {
+	} else if err != nil || etcdset.IsBeingRemoved(ec) {
 		r.forget(request.NamespacedName)
 		return reconcile.Result{}, nil
 	}

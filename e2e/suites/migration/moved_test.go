@@ -27,6 +27,10 @@ func TestTenantFollowsTheEtcdThatServesIt(t *testing.T) {
 	b.patch("tenantcluster/busy", `{"hibernate": true}`)
 	b.awaitField("tenantcluster/busy", "{.status.hibernation.phase}", "Hibernated")
 	b.awaitField("statefulset/next", "replicas={.spec.replicas}", "replicas=0")
+	b.patch("etcdcluster/next", `{"managed": {"deletionPolicy": "Delete"}}`)
+	b.awaitField("etcdcluster/next", "{.metadata.finalizers}", "delete-etcd-data")
+	b.Kubectl("delete", "--wait=false", "etcdcluster/next") // A target whose deletion is blocked must still wake and report.
+	b.awaitField("etcdcluster/next", "{.status.conditions[*].reason}", "InUse")
 	b.patch("tenantcluster/busy", `{"hibernate": false}`)
 	b.AwaitReady()
 	b.awaitSecret()

@@ -114,7 +114,7 @@ func (c *cluster) workloadProblem() step {
 	switch {
 	case workload.Status == "" || workload.ObservedGeneration != c.Cluster.Generation:
 		return progress(ProgressingReason, "waiting for the spec to be applied to the pods")
-	case workload.Status == metav1.ConditionTrue:
+	case workload.Status == metav1.ConditionTrue || workload.Reason == etcdset.InUseReason:
 		return step{}
 	case workload.Reason == ProgressingReason || workload.Reason == RollingOutReason || workload.Reason == etcdset.ActFailedReason:
 		return progress(workload.Reason, workload.Message)

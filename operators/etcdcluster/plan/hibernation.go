@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -52,7 +53,14 @@ func (c *cluster) lostWhileStopped() step {
 	if c.Unresolved != nil || c.quorumProbe != nil {
 		return c.unresolved()
 	}
-	return firstOf(c.unrecoverable, c.stillUnrecoverable)
+	return firstOf(c.unrecoverable, func() step {
+		const prefix = "the volumes are checked again when the tenant wakes; the last finding was: "
+		last := c.stillUnrecoverable()
+		if last.isSet() {
+			last.Message = prefix + strings.TrimPrefix(last.Message, prefix)
+		}
+		return last
+	})
 }
 
 // waking reports members that have not served since their hibernation ended, for as long as a start may take.

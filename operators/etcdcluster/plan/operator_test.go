@@ -107,6 +107,7 @@ var faults = map[string]func(*slot){
 	"kill-pod":     killPod,
 	"delete-claim": deleteClaim,
 	"lose-volume":  func(s *slot) { deleteClaim(s); killPod(s) },
+	"return-claim": func(s *slot) { s.claim = &plan.Claim{Bound: true} },
 	"wipe":         func(s *slot) { s.disk = disk{} },
 	"damage":       func(s *slot) { s.disk.damaged = s.disk.memberID != 0 },
 	"fill-disk":    func(s *slot) { s.disk.full = true },

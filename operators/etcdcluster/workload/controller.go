@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -58,14 +59,19 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
+	result, recheck, actErr := r.decideAndAct(ctx, s)
+	return r.reportAndRequeue(ctx, ec, result, recheck, actErr)
+}
+
+func (r *Reconciler) decideAndAct(ctx context.Context, s *snapshot) (result outcome, recheck time.Duration, err error) {
 	r.observeRollout(ctx, s)
 	p := plan.Decide(s.Observed, r.Config)
-	result := outcome{condition: p.Condition, rollingOut: s.rollingOut}
+	result = outcome{condition: p.Condition, rollingOut: s.rollingOut}
 	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
 		result.bootstrapped, result.historyDigest = p.Bootstrapped, p.HistoryDigest
 		err = r.issueAndApply(ctx, s, p)
 	}
-	return r.reportAndRequeue(ctx, ec, result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(s.dryRunErr, err))
+	return result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(s.dryRunErr, err)
 }
 
 func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {

@@ -6,22 +6,21 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
-// finalizer is only on clusters whose data is to be deleted. Garbage collection removes the rest of any cluster.
-const finalizer = "metapilot.io/delete-etcd-data"
+const finalizer = etcdset.DataFinalizer
 
 // InUseReason is the reason of WorkloadReady while the data of a migration's target is kept from deletion.
-const InUseReason = "InUse"
+const InUseReason = etcdset.InUseReason
 
 const deletionInterval, inUseInterval = 2 * time.Second, 5 * time.Second
 
@@ -44,7 +43,7 @@ func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (re
 			return reconcile.Result{}, err
 		}
 		if gatewayOwner != "" {
-			return reconcile.Result{RequeueAfter: inUseInterval}, r.reportInUse(ctx, ec, gatewayOwner)
+			return r.runWhileInUse(ctx, ec, gatewayOwner)
 		}
 		s, err := r.readObjects(ctx, ec)
 		if err != nil {
@@ -58,11 +57,12 @@ func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (re
 }
 
 func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
-	if stopped, err := member.DeleteCluster(ctx, r.Client, s.StatefulSet, s.objects); stopped || err != nil {
+	const message = "waiting for the StatefulSet to scale to 0, and then for its volumes to be deleted"
+	if err := r.reportProblem(ctx, s.Cluster, etcdset.DeletingReason, message); err != nil {
 		return err
 	}
-	return r.reportProblem(ctx, s.Cluster, plan.ProgressingReason,
-		"waiting for StatefulSet "+s.StatefulSet.Name+" to scale to 0 before its volumes are deleted")
+	_, err := member.DeleteCluster(ctx, r.Client, s.StatefulSet, s.objects)
+	return err
 }
 
 // gatewayUsing returns the EtcdCluster whose gateway routes to ec, or "". If there is one, ec may hold its only data.
@@ -81,11 +81,26 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 	return "", nil
 }
 
-func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, gatewayOwner string) error {
-	return r.reportProblem(ctx, ec, InUseReason, fmt.Sprintf(
+// runWhileInUse keeps the members running for the gateway's clients, and reports that the deletion is blocked.
+func (r *Reconciler) runWhileInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, gatewayOwner string) (reconcile.Result, error) {
+	blocked := etcdset.Problem{Reason: InUseReason, Message: fmt.Sprintf(
 		"deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
 			"set deletionPolicy to Retain and create this EtcdCluster again, or roll back a migration whose soak has not ended. "+
-			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", gatewayOwner))
+			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", gatewayOwner)}.Condition()
+	if controllerutil.ContainsFinalizer(ec, metav1.FinalizerDeleteDependents) { // Garbage collection would delete new objects.
+		return r.reportAndRequeue(ctx, ec, outcome{condition: blocked}, inUseInterval, nil)
+	}
+	s, err := r.observe(ctx, ec)
+	if err != nil {
+		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
+	}
+	result, _, actErr := r.decideAndAct(ctx, s)
+	if result.condition.Status == metav1.ConditionTrue {
+		result.condition = blocked
+	} else {
+		result.condition.Message += "; " + blocked.Message
+	}
+	return r.reportAndRequeue(ctx, ec, result, inUseInterval, actErr)
 }
 
 func (r *Reconciler) reportProblem(ctx context.Context, ec *v1alpha1.EtcdCluster, reason, message string) error {

@@ -55,23 +55,29 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 	must(t, c.client.Status().Patch(t.Context(), source, client.RawPatch(types.MergePatchType,
 		[]byte(`{"status": {"gateway": {"backends": [{"cluster": "db", "endpoints": []}]}}}`))))
 	target := &v1alpha1.EtcdCluster{ObjectMeta: c.meta(name)}
-	deleteTarget := func() {
+	deleteTarget := func(policy metav1.DeletionPropagation) {
 		must(t, c.patch(`spec: {managed: {deletionPolicy: Delete}}`))
 		c.await(plan.UpToDateReason, "")
-		must(t, c.client.Delete(t.Context(), target))
+		must(t, c.client.Delete(t.Context(), target, client.PropagationPolicy(policy)))
 		c.await(workload.InUseReason, "the gateway of EtcdCluster source")
+		etcdtest.Eventually(t, func(context.Context) error {
+			if err := c.get(target); err != nil || len(target.Finalizers) == 1 {
+				return err
+			}
+			return errors.New("garbage collection has not finished")
+		})
 		c.expectKeys(1)
 	}
 	c.create(1)
 	c.await(plan.UpToDateReason, "")
 	c.write()
-	deleteTarget()
+	deleteTarget(metav1.DeletePropagationBackground)
 
 	must(t, c.patch(`spec: {managed: {deletionPolicy: Retain}}`))
 	c.awaitGone(target)
 	c.deleteCluster()
 	c.create(1)
-	deleteTarget()
+	deleteTarget(metav1.DeletePropagationForeground) // The StatefulSet is deleted, and has to come back.
 
 	c.remove(source)
 	c.awaitGone(target, &corev1.PersistentVolumeClaim{ObjectMeta: c.meta("data-db-0")})
