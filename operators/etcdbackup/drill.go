@@ -107,7 +107,7 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 		return err
 	}
 	var limits restorefit.Limits
-	limits.ReadMembers(s.target.Storage, statefulSet)
+	limits.ReadMembers(s.Cluster, s.target.Tenant, statefulSet)
 	if tenant := s.keyOwner(); tenant != nil {
 		limits.ReadTenant(tenant)
 	}

@@ -113,8 +113,8 @@ func (f *fixture) endDrillPod(ctx context.Context, result string) error {
 }
 
 func (f *fixture) checkDrillFit() {
-	f.finishDrill(`{"done": true, "revision": 7, "sizeBytes": 2147483648}`)
-	f.await("DrillSucceeded", "DrillFailed", "DoesNotFit: the restored database takes 2048 MiB, and each volume has 1024 MiB")
+	f.finishDrill(`{"done": true, "revision": 7, "sizeBytes": 1610612736}`)
+	f.await("DrillSucceeded", "DrillFailed", "DoesNotFit: the restored database takes 1536 MiB, and each volume has 1024 MiB")
 	f.finishDrill(`{"refusal": {"reason": "HashMismatch", "message": "a member is damaged"}}`)
 	f.eventually(func(context.Context) error {
 		d, _ := f.objects()

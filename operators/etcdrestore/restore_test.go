@@ -288,6 +288,9 @@ func (f *fixture) checkRebuild(backup *v1alpha1.EtcdBackup) {
 
 	f.create(f.standalone(v1alpha1.InitialDataRestore))
 	f.await(backup, "WaitingForCluster")
+	f.patch(f.cluster(), `{"spec": {"managed": {"extraArgs": [{"name": "quota-backend-bytes", "value": "4096"}]}}}`)
+	f.finish(f.request("small", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}, DryRun: true}), "DoesNotFit")
+	f.patch(f.cluster(), `{"spec": {"managed": {"extraArgs": null}}}`)
 	restore := f.request("rebuild", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}})
 	if got := f.secret(fleet, f.names.ClientCASecret()); !bytes.Equal(got.Data["tls.key"], f.etcd.CA.Key) {
 		f.t.Fatal("the client CA is not the old one")

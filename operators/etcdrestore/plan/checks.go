@@ -8,6 +8,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -32,15 +33,24 @@ func (d *decision) checkCluster() phase.Outcome {
 	case d.Cluster == nil:
 		return d.waitOrStall(ClusterUnavailableReason, fmt.Sprintf(
 			"EtcdCluster %s does not exist; create it or its TenantCluster, with initialData: Restore", name))
+	case etcdset.IsBeingRemoved(d.Cluster): // The deletion may wait for a claim that the seed pod holds.
+		d.status.KeepLock = d.status.KeepLock || d.status.Phase == v1alpha1.RestoreSeeding || d.status.ClusterID != ""
+		return d.fail(ClusterUnavailableReason, "EtcdCluster %s is being deleted", name)
+	}
+	if d.status.Previous == nil {
+		d.status.Previous = new(d.identity())
+	}
+	return d.checkImported()
+}
+
+func (d *decision) checkImported() phase.Outcome {
+	switch name := d.Cluster.Name; {
 	case d.Cluster.Spec.Imported != nil && !d.spec.DryRun:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported, so Metapilot cannot replace its data; export "+
 			"a snapshot with metapilot etcd export, and restore it with etcdutl snapshot restore "+
 			"--bump-revision 1000000000 --mark-compacted", name)
 	case d.Cluster.Spec.Imported != nil && d.spec.Backup == nil:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported; only a dry run of a backup is possible", name)
-	}
-	if d.status.Previous == nil {
-		d.status.Previous = new(d.identity())
 	}
 	return phase.Proceed()
 }
@@ -146,6 +156,9 @@ func (d *decision) hasLostData() bool {
 	status := d.Cluster.Status
 	if status.DataLoss != nil || d.NoVolumes && status.Identity != nil && !d.hasLeader() {
 		return true
+	}
+	if status.Hibernated && !d.NoVolumes { // Volumes may have been brought back, and no member has read them yet.
+		return false
 	}
 	stalled := apimeta.FindStatusCondition(status.Conditions, v1alpha1.StalledCondition)
 	return stalled != nil && stalled.Reason == v1alpha1.DataLostReason && !d.servesRecordedData()

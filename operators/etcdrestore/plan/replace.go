@@ -15,7 +15,7 @@ import (
 // stop takes the lock and waits until no member runs. No data changes, so releasing the lock undoes it.
 func (d *decision) stop() phase.Outcome {
 	if d.holdsLock() {
-		return phase.First(d.checkCanceled, d.awaitStopped)
+		return phase.First(d.checkCanceled, d.checkCluster, d.awaitStopped)
 	}
 	return phase.First(d.checkRequest, d.checkPrepared, d.checkKMS, d.takeLock)
 }

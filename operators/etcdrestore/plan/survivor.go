@@ -72,7 +72,7 @@ func (d *decision) survivorReport() string {
 		report += "; no later revision is known, but writes that only the other members received would be lost"
 	}
 	if d.BackedUpRevision > revision {
-		report += fmt.Sprintf("; the backup is more recent, at revision %d", d.BackedUpRevision)
+		report += fmt.Sprintf("; the backup is more recent, at revision %d, if a dry run finds it intact", d.BackedUpRevision)
 	}
 	var others []string
 	for i, m := range d.Members {

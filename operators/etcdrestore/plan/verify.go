@@ -242,6 +242,9 @@ func RevisionFloor(status v1alpha1.EtcdRestoreStatus) int64 {
 // checkFit refuses a backup with which the cluster would not work.
 func (d *decision) checkFit() phase.Outcome {
 	if problem := d.Workload.Check(d.Prepare.Result.Data); problem.Reason != "" && !d.spec.Backup.CredentialsOnly {
+		if d.Cluster.Status.Hibernated {
+			problem.Message += ". A new version or quota takes effect only once the tenant is awake"
+		}
 		return d.fail(problem.Reason, "%s. The cluster was not changed", problem.Message)
 	}
 	return phase.Proceed()

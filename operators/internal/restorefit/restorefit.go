@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/versions"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -53,22 +54,29 @@ type Limits struct {
 // ReadTenant sets the limits of the API servers.
 func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
 	l.KubernetesVersion, l.ServiceCIDRs = t.Spec.Version, v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs)
+	if hasNewerMinor(t.Spec.Version, t.Status.Version) { // The upgrade may be paused or blocked.
+		l.KubernetesVersion = t.Status.Version
+	}
 	l.Sidecars = strings.Join(auxiliary.PossiblePlugins(t), " ")
 }
 
-// ReadMembers sets the limits of etcd. The StatefulSet may be nil.
-func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.StatefulSet) {
-	l.VolumeBytes = storage.Size.Value()
-	if members == nil {
-		return
+// ReadMembers sets the limits of etcd. Without a StatefulSet they follow from the spec of the cluster, or of its tenant.
+func (l *Limits) ReadMembers(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluster, members *appsv1.StatefulSet) {
+	var args []string
+	if m := ec.Spec.Managed; m != nil {
+		l.VolumeBytes, l.EtcdVersion = m.Storage.Size.Value(), m.Version
+		args = etcdflags.Member{Version: m.Version, Extra: m.ExtraArgs}.Args()
+	} else if owner != nil {
+		l.VolumeBytes = owner.Spec.Etcd.Storage.Size.Value()
+		l.EtcdVersion, args = tenantplan.DesiredEtcd(owner)
 	}
-	template := members.Spec.Template
-	l.EtcdVersion = template.Annotations[tenantplan.VersionAnnotation]
-	for _, container := range template.Spec.Containers {
-		for _, arg := range container.Args {
-			if quota, found := strings.CutPrefix(arg, "--quota-backend-bytes="); found {
-				l.QuotaBytes, _ = strconv.ParseInt(quota, 10, 64) // etcd rejects an invalid one.
-			}
+	if members != nil {
+		template := members.Spec.Template
+		l.EtcdVersion, args = template.Annotations[tenantplan.VersionAnnotation], template.Spec.Containers[0].Args
+	}
+	for _, arg := range args {
+		if quota, found := strings.CutPrefix(arg, "--quota-backend-bytes="); found {
+			l.QuotaBytes, _ = strconv.ParseInt(quota, 0, 64) // etcd rejects an invalid one.
 		}
 	}
 }
@@ -88,7 +96,8 @@ func (l Limits) Check(d Data) agentpod.Problem {
 			"size first", size, l.VolumeBytes/mebibyte)
 	case hasNewerMinor(d.KubernetesVersion, l.KubernetesVersion):
 		return problem(newerKubernetesReason, "the backup is from Kubernetes %s, and the tenant has %s; raise its "+
-			"spec.version first", d.KubernetesVersion, l.KubernetesVersion)
+			"spec.version and wait for the upgrade, or recreate the tenant with that version and initialData: Restore",
+			d.KubernetesVersion, l.KubernetesVersion)
 	case d.ServiceCIDRs != "" && l.ServiceCIDRs != "" && d.ServiceCIDRs != l.ServiceCIDRs:
 		return problem(otherNetworkReason, "the backup's Services are in %s, and the tenant's in %s, so pods could not verify "+
 			"their API server; create the tenant with the backup's spec.network.serviceCIDRs", d.ServiceCIDRs, l.ServiceCIDRs)

@@ -127,6 +127,14 @@ func withEtcdVersion(o Observed, c Config) Observed {
 	return o
 }
 
+// DesiredEtcd returns the version and the arguments of a tenant's etcd that is not deployed yet. The patch release of a
+// default version may differ, because it depends on the operator's images.
+func DesiredEtcd(t *v1alpha1.TenantCluster) (version string, args []string) {
+	var in render.Input
+	in.Tenant = withEtcdVersion(Observed{Tenant: t}, Config{}).Tenant
+	return in.Tenant.Spec.Etcd.Version, in.Args(Etcd)
+}
+
 // planWorkloads adds the objects and their replicas. It skips components whose spec is invalid, and returns the first fault.
 func planWorkloads(o Observed, in rollout.Input, p *Plan) (invalid tenant.Fault) {
 	p.Objects = []metav1.Object{render.Namespace(o.Tenant, in.Config), expose.APIService(o.Tenant)}

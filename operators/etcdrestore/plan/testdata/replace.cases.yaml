@@ -23,6 +23,19 @@ cases:
   given: {members: [{nodeDown: true, pod: {exists: true, overdue: true, node: n1}}]}
   want: Seeding Stalled/PodStuck []
   message: kubectl delete pod --force -n prod-ns etcd-0
+- name: the cluster is deleted while the seed pod holds its claim
+  given:
+    cluster:
+      metadata: {deletionTimestamp: "2026-01-01T00:00:05Z", finalizers: [metapilot.io/delete-etcd-data]}
+      status: {conditions: [{type: WorkloadReady, reason: Deleting}]}
+    workload: {exists: false, stopped: false}
+    seed: {exists: true}
+  want: Failed Stalled/ClusterUnavailable []
+  status: '"keepLock":true'
+- name: a deletion that may be blocked does not end the restore
+  given:
+    cluster: {metadata: {deletionTimestamp: "2026-01-01T00:00:05Z", finalizers: [metapilot.io/delete-etcd-data]}}
+  want: Seeding Reconciling/Seeding [CreateSeed]
 - name: a lost volume is created
   given: {members: [{hasClaim: false}]}
   want: Seeding Reconciling/Seeding [CreateClaim]

@@ -44,6 +44,10 @@ cases:
   given: {restore: {spec: {dryRun: true}}, workload: {quotaBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
   want: Failed Stalled/DoesNotFit []
   message: takes 200 MiB, and the cluster's quota is 128 MiB
+- name: a hibernated cluster keeps its quota
+  given: {cluster: {status: {hibernated: true}}, workload: {quotaBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
+  want: Failed Stalled/DoesNotFit []
+  message: once the tenant is awake
 - name: a backup that is larger than the volume
   given: {workload: {volumeBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
   want: Failed Stalled/DoesNotFit []
@@ -135,6 +139,12 @@ cases:
     cluster: {status: {conditions: [{type: Stalled, reason: DataLost}]}}
     members: []
   want: Stopping Reconciling/Stopping []
+- name: volumes that came back during a hibernation may have data
+  given:
+    restore: {spec: {replaceClusterID: ""}}
+    cluster: {status: {hibernated: true, conditions: [{type: Stalled, reason: DataLost}]}}
+    members: [{hasLeader: false}, {hasLeader: false}, {hasLeader: false}]
+  want: Failed Stalled/ConfirmationRequired []
 - name: a DataLost condition that the members contradict
   given: {restore: {spec: {replaceClusterID: ""}}, cluster: {status: {conditions: [{type: Stalled, reason: DataLost}]}}}
   want: Failed Stalled/ConfirmationRequired []
