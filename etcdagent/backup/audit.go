@@ -22,7 +22,8 @@ const (
 	historyInterval = time.Hour
 )
 
-// audits records when each check has last run.
+// audits records when each check has last succeeded. A failed one stays due, because a pass without any request would
+// clear its error.
 type audits struct {
 	statTime, auditTime, historyTime time.Time
 	// inventory is a fingerprint of the catalog when the history was last read. A change triggers a new read.
@@ -36,11 +37,11 @@ func (s *session) auditIfDue(ctx context.Context) error {
 	if time.Since(s.audits.statTime) < statInterval {
 		return nil
 	}
-	s.audits.statTime = time.Now()
 	_, latest := s.headAndManifest()
 	if size, err := s.store.Size(ctx, store.SnapshotName(latest.ID)); err != nil || size != latest.SizeBytes {
 		return s.reaudit(ctx)
 	}
+	s.audits.statTime = time.Now()
 	return nil
 }
 
@@ -67,7 +68,6 @@ func (s *session) reaudit(ctx context.Context) error {
 
 // audit reports whether all objects of the latest chain exist, and updates the history in the status.
 func (s *session) audit(ctx context.Context, catalog *store.Catalog) (intact bool, _ error) {
-	s.audits.statTime, s.audits.auditTime = time.Now(), time.Now()
 	if latest, found := catalog.Find(catalog.Head.Snapshot); found && latest.StoredBytes == latest.SizeBytes {
 		deltas, err := s.store.Deltas(ctx, latest.Timeline, latest.Revision)
 		if err != nil {
@@ -80,15 +80,15 @@ func (s *session) audit(ctx context.Context, catalog *store.Catalog) (intact boo
 	for _, snapshot := range catalog.Snapshots {
 		inventory += fmt.Sprintln(snapshot.ID, snapshot.StoredBytes)
 	}
-	if inventory == s.audits.inventory && time.Since(s.audits.historyTime) < historyInterval {
-		return intact, nil
+	if inventory != s.audits.inventory || time.Since(s.audits.historyTime) >= historyInterval {
+		history, err := s.store.History(ctx, catalog)
+		if err != nil {
+			return false, err
+		}
+		s.audits.inventory, s.audits.historyTime = inventory, time.Now()
+		s.locked(func() { s.status.History = history })
 	}
-	history, err := s.store.History(ctx, catalog)
-	if err != nil {
-		return false, err
-	}
-	s.audits.inventory, s.audits.historyTime = inventory, time.Now()
-	s.locked(func() { s.status.History = history })
+	s.audits.statTime, s.audits.auditTime = time.Now(), time.Now()
 	return intact, nil
 }
 

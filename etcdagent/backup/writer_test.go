@@ -142,3 +142,15 @@ func TestLostCredentialsAreStoredAgain(t *testing.T) {
 	require.NoError(t, s.storeBundle(t.Context()))
 	require.NoError(t, s.store.ReadObject(t.Context(), s.head.Bundle, s.origin.Owner, nil))
 }
+
+func TestFailedAuditStaysDue(t *testing.T) {
+	o := inDirectory(t)
+	s := newWriter(t, o)
+	s.audits.statTime = time.Time{}
+	require.NoError(t, os.RemoveAll(o.Storage.Dir), os.WriteFile(o.Storage.Dir, nil, 0o600))
+	for attempt := range 2 {
+		if s.auditIfDue(t.Context()) == nil {
+			t.Errorf("attempt %d succeeds, although the storage cannot be read", attempt+1)
+		}
+	}
+}

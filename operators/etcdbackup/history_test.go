@@ -33,7 +33,8 @@ func TestHistoryLoss(t *testing.T) {
 	}{
 		{name: "encryption is turned on", chains: "1 2a", keys: "a", want: "Intact 1 false"},
 		{name: "retention", chains: "2a 3a", keys: "a", retainedSince: 2, want: "Intact 2 false"},
-		{name: "the key is replaced", chains: "2a 3a", keys: "b", retainedSince: 2, want: "KeyMissing 0 false"},
+		{name: "no snapshot has the new key yet", chains: "2a 3a", keys: "b a", retainedSince: 2, want: "Intact 2 true"},
+		{name: "the key is replaced", chains: "2a 3a", keys: "b", retainedSince: 2, want: "KeyMissing 0 true"},
 		{name: "a new snapshot hides nothing", chains: "2a 3a 4b", keys: "b", retainedSince: 2, want: "KeyMissing 4 true"},
 		{name: "the key is back", chains: "2a 3a 4b", keys: "b a", retainedSince: 2, want: "Intact 2 true"},
 		{name: "a lifecycle rule", chains: "4b", keys: "b a", retainedSince: 2, want: "ObjectsMissing 4 false"},
@@ -57,6 +58,23 @@ func TestHistoryLoss(t *testing.T) {
 		c := apimeta.FindStatusCondition(p.Conditions, v1alpha1.HistoryIntactCondition)
 		if got := fmt.Sprintf("%s %d %t", c.Reason, p.Status.OldestRevision, p.Status.PreviousKeyNeeded); got != step.want {
 			t.Errorf("%s: got %q (%s), want %q", step.name, got, c.Message, step.want)
+		}
+	}
+}
+
+func TestCredentialsAreLostWithTheBackup(t *testing.T) {
+	o := plan.Observed{Backup: &v1alpha1.EtcdBackup{}, Cluster: &v1alpha1.EtcdCluster{}}
+	o.Backup.Spec.Storage.EncryptionSecretRef = &v1alpha1.SecretRef{Name: "key"}
+	o.Backup.Status = v1alpha1.EtcdBackupStatus{IncludesCredentials: true, CredentialsDigest: "d"}
+	for name, tc := range map[string]struct {
+		history *plan.History
+		want    bool
+	}{"the agent has not read the storage": {nil, true}, "the storage is empty": {&plan.History{}, false}} {
+		o.Agent.Report = &plan.Report{History: tc.history}
+		p := plan.Decide(o)
+		included := apimeta.IsStatusConditionTrue(p.Conditions, v1alpha1.CredentialsIncludedCondition)
+		if included != tc.want || (p.Status.CredentialsDigest != "") != tc.want {
+			t.Errorf("%s: CredentialsIncluded is %t, and the digest %q", name, included, p.Status.CredentialsDigest)
 		}
 	}
 }

@@ -114,11 +114,14 @@ func (o *outage) rotateAndDropKey() {
 	o.awaitIntactBackup()
 	keys := installpage.ReadPage(o.T, "docs/guides/backup-keys.md", o.Cluster.Kubeconfig(), nil)
 	keys.Dir, keys.Env = o.guide.Dir, o.guide.Env
+	rotated := time.Now()
 	keys.Run(o.T, "Rotate the key")
 	o.await("a snapshot has the new key", func(ctx context.Context) error {
 		var backup v1alpha1.EtcdBackup
 		err := o.read(ctx, "etcdbackups", &backup)
-		return errors.Join(err, expect(backup.Status.PreviousKeyNeeded, "status.previousKeyNeeded is not set"))
+		last := backup.Status.LastSnapshot
+		return errors.Join(err, expect(backup.Status.PreviousKeyNeeded, "status.previousKeyNeeded is not set"),
+			expect(last != nil && last.Time.After(rotated), "there is no new snapshot"))
 	})
 	o.awaitIntactBackup()
 	o.guide.Run(o.T, "Test the backup")

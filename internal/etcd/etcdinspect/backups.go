@@ -35,6 +35,7 @@ func backupOf(eb *v1alpha1.EtcdBackup) (check.Backup, error) {
 	b := check.Backup{
 		Name: eb.Name, Created: eb.CreationTimestamp.Time, Suspended: eb.Spec.Suspend,
 		Ready: apimeta.IsStatusConditionTrue(eb.Status.Conditions, v1alpha1.ReadyCondition),
+		Lost:  eb.Status.HistoryLoss != nil && eb.Status.OldestTime == nil,
 	}
 	if eb.Spec.DeltaInterval != nil {
 		b.DeltaInterval = eb.Spec.DeltaInterval.Duration

@@ -40,6 +40,9 @@ func Decide(o Observed) Plan {
 	} else {
 		problem = p.run(o)
 	}
+	if o.Agent.Report.foundNoBackup() {
+		p.Status.IncludesCredentials, p.Status.CredentialsDigest = false, ""
+	}
 	p.Conditions = append(health(o, problem).Conditions(), otherConditions(o, p.Status)...)
 	p.Recheck = p.recheck(o, problem)
 	p.recordHistory(o)

@@ -40,6 +40,11 @@ func (h *History) lost(start *metav1.Time) bool {
 	return start != nil && (h.OldestTime.IsZero() || h.OldestTime.After(start.Time) && h.OldestTime.After(h.RetainedSince))
 }
 
+// foundNoBackup reports whether the agent has read the storage, and found no current chain. The report may be nil.
+func (r *Report) foundNoBackup() bool {
+	return r != nil && r.LastSnapshot == nil && r.History != nil && r.History.OldestTime.IsZero()
+}
+
 // recordHistory detects lost history by comparing the restorable range with the status, which survives such a loss.
 func (p *Plan) recordHistory(o Observed) {
 	if o.Agent.Report == nil || o.Agent.Report.History == nil {

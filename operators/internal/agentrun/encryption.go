@@ -50,7 +50,7 @@ func (in *Inputs) readEncryptionSecret(ctx context.Context, r client.Reader, key
 		in.reject(agentpod.SecretInvalidReason, "no identity in the key %q of Secret %s belongs to its first %q, so the backup "+
 			"could not be restored; correct one of them", encryptionKey, key, recipientKey)
 	}
-	in.KeyIDs = append(in.KeyIDs, recipients...)
+	in.KeyIDs = slices.Concat(recipients, in.KeyIDs)
 	return nil
 }
 

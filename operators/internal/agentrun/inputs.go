@@ -26,7 +26,7 @@ type Inputs struct {
 	DecryptProblem agentpod.Problem
 	// HasRecipient is true if the encryption Secret offers a public key.
 	HasRecipient bool
-	// KeyIDs identify the keys of which the encryption Secret has the public or the private half.
+	// KeyIDs identify the keys of which the encryption Secret has the public or the private half. The first encrypts.
 	KeyIDs []string
 	// Secrets are the contents of the S3 and encryption Secrets.
 	Secrets []map[string][]byte

@@ -44,6 +44,8 @@ func checkBackup(d *Data, o *outcome, b Backup) {
 	remedy := fmt.Sprintf("run kubectl -n %s describe etcdbackup %s for the cause", d.Cluster.Namespace, b.Name)
 	due, message := b.nextDue(d.Now)
 	switch delay := d.Now.Sub(due); {
+	case b.Lost:
+		o.addFinding(critical, b.Name, "the latest data cannot be restored, because objects or their key are missing", remedy)
 	case b.Suspended:
 		o.addFinding(warning, b.Name, "the EtcdBackup is suspended; "+message, "set spec.suspend to false")
 	case delay > criticalBackupDelays*tolerance:

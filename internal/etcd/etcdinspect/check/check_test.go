@@ -128,6 +128,7 @@ var scenarios = []struct {
 	{"backup-age", "Failed, Warning s3", func(d *Data, _ *Member) { d.Backups[0].Suspended = true }},
 	{"backup-age", "Failed, Warning s3", func(d *Data, _ *Member) { d.Backups[0].SnapshotDue = now.Add(-day) }},
 	{"backup-age", "Failed, Critical s3", func(d *Data, _ *Member) { d.Backups[0].BackedUpUntil = time.Time{} }},
+	{"backup-age", "Failed, Critical s3", func(d *Data, _ *Member) { d.Backups[0].Lost = true }},
 	{"backup-age", "Failed, Critical s3 drill", func(d *Data, _ *Member) { d.Backups[0].DrillFailed = true }},
 	{"backup-age", "Unknown", func(d *Data, _ *Member) { d.Backups[0] = Backup{Name: "new", Created: now} }},
 	{"backup-age", "Passed", func(d *Data, _ *Member) { d.Backups[0].DeltaInterval, d.Backups[0].BackedUpUntil = 0, now.Add(-day) }},

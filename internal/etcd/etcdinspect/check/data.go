@@ -144,6 +144,8 @@ type Backup struct {
 	SnapshotDue time.Time
 	DrillFailed bool
 	DrillError  string
+	// Lost is true if the latest chain cannot be restored. The times then describe what was lost.
+	Lost bool
 }
 
 // Certificate is the validity of a certificate.
