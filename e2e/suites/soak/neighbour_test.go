@@ -23,8 +23,15 @@ import (
 // a rollout add at their own sizes, and less than one API server's boost.
 const freeCPU = 650
 
-// ballast reserves CPU without using it. It outranks the neighbour.
+// ballast reserves CPU without using it. It outranks the neighbour. Its size ignores boosts, so it waits for them to end
+// instead of preempting a pod itself.
 const ballast = `
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata: {name: soak-ballast}
+value: %[3]d
+preemptionPolicy: Never
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: ballast-%[1]s}
@@ -34,7 +41,7 @@ spec:
     metadata: {labels: {ballast: %[1]s}}
     spec:
       nodeSelector: {kubernetes.io/hostname: %[1]s}
-      priorityClassName: metapilot-control-plane
+      priorityClassName: soak-ballast
       terminationGracePeriodSeconds: 1
       containers:
       - {name: main, image: {{image "workload"}}, imagePullPolicy: Never, args: [wait], resources: {requests: {cpu: %[2]dm}}}`
@@ -58,6 +65,8 @@ func (f *fleet) fillNodes() {
 	f.must(f.removeBallast(s.Context()))
 	nodes, err := s.Client.CoreV1().Nodes().List(s.Context(), metav1.ListOptions{})
 	f.must(err)
+	priority, err := s.Client.SchedulingV1().PriorityClasses().Get(s.Context(), "metapilot-control-plane", metav1.GetOptions{})
+	f.must(err)
 	for _, node := range nodes.Items {
 		pods, err := s.Client.CoreV1().Pods("").List(s.Context(), metav1.ListOptions{FieldSelector: "status.phase=Running,spec.nodeName=" + node.Name})
 		f.must(err)
@@ -71,8 +80,11 @@ func (f *fleet) fillNodes() {
 		}
 		f.logf("node %s gets %dm of ballast", node.Name, max(surplus, 0))
 		if surplus > 0 {
-			s.Apply(fmt.Sprintf(ballast, node.Name, surplus))
-			s.Kubectl("rollout", "status", "daemonset/ballast-"+node.Name)
+			s.Apply(fmt.Sprintf(ballast, node.Name, surplus, priority.Value))
+			s.Eventually("the ballast runs on "+node.Name, returnLimit, func(ctx context.Context) (bool, string) {
+				out, err := s.TryKubectl(ctx, "rollout", "status", "daemonset/ballast-"+node.Name)
+				return err == nil, fmt.Sprint(out, err)
+			})
 		}
 	}
 }
