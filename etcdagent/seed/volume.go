@@ -12,13 +12,10 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-const (
-	markerName = "restore.json"
-	// walBytes is the space for etcd's current and next WAL file, with a margin.
-	walBytes = 160 << 20
-)
+const markerName = "restore.json"
 
 // volume names the directories on an etcd member's volume that a restore works with. The restore builds the new data in
 // staging, writes a marker file into it, and renames it to data. A directory counts as complete only if it has the marker
@@ -91,7 +88,7 @@ func (v volume) finish(result Result) (Result, error) {
 	if err := errors.Join(blob.Sync(filepath.Dir(v.data)), os.RemoveAll(v.discarded)); err != nil {
 		return Result{}, err
 	}
-	if v.free() < size(datadir.ToBackendFileName(v.data))+2*walBytes {
+	if v.free() < size(datadir.ToBackendFileName(v.data))+2*etcdnames.MinWALBytes {
 		if err := os.RemoveAll(v.old); err != nil {
 			return Result{}, err
 		}
@@ -103,7 +100,7 @@ func (v volume) finish(result Result) (Result, error) {
 // makeSpace frees space for a database of the given size. It deletes the old directory first, and the current data only
 // if the database then fits. Otherwise it fails with NoSpace, and leaves the current data alone.
 func (v volume) makeSpace(databaseBytes int64) error {
-	need := databaseBytes + walBytes
+	need := databaseBytes + etcdnames.MinWALBytes
 	if err := v.removeOldIfShort(need); err != nil || v.free() >= need {
 		return err
 	}
@@ -120,7 +117,7 @@ func (v volume) makeSpace(databaseBytes int64) error {
 }
 
 // copyBytes is the space for a new data directory with a copy of the member's database.
-func (v volume) copyBytes() int64 { return size(datadir.ToSnapDir(v.data)) + walBytes }
+func (v volume) copyBytes() int64 { return size(datadir.ToSnapDir(v.data)) + etcdnames.MinWALBytes }
 
 // checkSpaceForCopy fails if a copy of the member's database does not fit. Leftovers of earlier restores count as free
 // space, because they can be deleted.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
@@ -60,12 +61,12 @@ func TestInterruptedSeedIsCompleted(t *testing.T) {
 
 func TestOldDataIsDiscardedOnlyIfThatIsEnough(t *testing.T) {
 	o, v, old := oldVolume(t)
-	setCapacity(t, walBytes-1)
+	setCapacity(t, etcdnames.MinWALBytes-1)
 	result, err := Run(t.Context(), o, slog.New(slog.DiscardHandler))
 	if err == nil || agentapi.AsRefusal(err).Reason != agentapi.ReasonNoSpace || result.VolumeChanged || !exists(old) {
 		t.Fatalf("on a volume that is too small: %+v, %v", result, err)
 	}
-	setCapacity(t, walBytes+1<<20)
+	setCapacity(t, etcdnames.MinWALBytes+1<<20)
 	if must(t, v.makeSpace(0)); !v.changed() {
 		t.Error("the data was discarded, but the volume is reported as unchanged")
 	}
@@ -77,7 +78,7 @@ func TestOldDataIsDiscardedOnlyIfThatIsEnough(t *testing.T) {
 
 func TestDryRunFindsAVolumeWithoutSpaceForTheCopy(t *testing.T) {
 	o, _, _ := oldVolume(t)
-	setCapacity(t, walBytes+1<<20)
+	setCapacity(t, etcdnames.MinWALBytes+1<<20)
 	for _, dryRun := range []bool{true, false} {
 		o.From, o.DryRun = agentapi.FromSurvivor, dryRun
 		_, err := Run(t.Context(), o, slog.New(slog.DiscardHandler))

@@ -28,6 +28,8 @@ const (
 	MountPath = "/var/lib/etcd"
 	// DataDir is etcd's data directory.
 	DataDir = MountPath + "/data"
+	// MinWALBytes is the space that a new data directory needs for its current and next WAL file, with a margin.
+	MinWALBytes = 160 << 20
 	// MaxMembers is the largest supported cluster.
 	MaxMembers = 5
 )

@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/versions"
@@ -91,9 +92,9 @@ func (l Limits) Check(d Data) agentpod.Problem {
 	case l.QuotaBytes > 0 && d.SizeBytes >= l.QuotaBytes:
 		return problem(doesNotFitReason, "the restored database takes %d MiB, and the cluster's quota is %d MiB; raise "+
 			"quota-backend-bytes first", size, l.QuotaBytes/mebibyte)
-	case l.VolumeBytes > 0 && d.SizeBytes >= l.VolumeBytes:
-		return problem(doesNotFitReason, "the restored database takes %d MiB, and each volume has %d MiB; raise the storage "+
-			"size first", size, l.VolumeBytes/mebibyte)
+	case l.VolumeBytes > 0 && d.SizeBytes+etcdnames.MinWALBytes > l.VolumeBytes:
+		return problem(doesNotFitReason, "the restored database takes %d MiB, and each volume has %d MiB, of which etcd's "+
+			"WAL needs %d; raise the storage size first", size, l.VolumeBytes/mebibyte, etcdnames.MinWALBytes/mebibyte)
 	case hasNewerMinor(d.KubernetesVersion, l.KubernetesVersion):
 		return problem(newerKubernetesReason, "the backup is from Kubernetes %s, and the tenant has %s; raise its "+
 			"spec.version and wait for the upgrade, or recreate the tenant with that version and initialData: Restore",

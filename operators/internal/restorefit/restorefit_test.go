@@ -20,7 +20,7 @@ func TestLimitsOfATenantWithoutAStatefulSet(t *testing.T) {
 	}{
 		{`{}`, large, "DoesNotFit"},
 		{`spec: {preset: XL}`, large, ""},
-		{`spec: {preset: XL, etcd: {storage: {size: 2Gi}}}`, large, "DoesNotFit"},
+		{`spec: {preset: XL, etcd: {storage: {size: 3100Mi}}}`, large, "DoesNotFit"},
 		{`spec: {etcd: {extraArgs: [{name: quota-backend-bytes, value: "4294967296"}]}}`, large, ""},
 		{`{}`, etcd37, "NewerEtcdVersion"},
 		{`spec: {etcd: {version: v3.7.1}}`, etcd37, ""},

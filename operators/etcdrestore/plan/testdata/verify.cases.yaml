@@ -38,7 +38,7 @@ cases:
   given: {workload: {etcdVersion: v3.6.14}, prepare: {result: {etcdVersion: 3.7.1}}}
   want: Failed Stalled/NewerEtcdVersion []
 - name: a backup of an older etcd that fits
-  given: {workload: {etcdVersion: v3.6.14, quotaBytes: 2000, volumeBytes: 8000}, prepare: {result: {etcdVersion: 3.5.21, sizeBytes: 1000}}}
+  given: {workload: {etcdVersion: v3.6.14, quotaBytes: 2000, volumeBytes: 1073741824}, prepare: {result: {etcdVersion: 3.5.21, sizeBytes: 1000}}}
   want: Stopping Reconciling/Stopping []
 - name: a dry run finds a backup above the quota
   given: {restore: {spec: {dryRun: true}}, workload: {quotaBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
