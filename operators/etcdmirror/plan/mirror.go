@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/phase"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
 // catchUpTimeout is how long a promotion waits for a standby that lags behind a reachable source.
@@ -25,7 +26,7 @@ func (d *decision) mirror() phase.Outcome {
 		return phase.Proceed()
 	case d.spec.Promote == nil:
 		d.requestChecks()
-		return phase.First(d.checkSetup, d.checkAdvancing, d.checkConsistent, d.checkLag)
+		return phase.First(d.checkSetup, d.checkAdvancing, d.checkConsistent, d.checkFit, d.checkLag)
 	}
 	return phase.First(d.checkCopyExists, d.checkPromotable)
 }
@@ -83,6 +84,22 @@ func (d *decision) checkConsistent() phase.Outcome {
 	}
 	return stall(MismatchReason, "%s; stop any client that writes to the target, and set spec.consistencyCheck.repair to true",
 		d.differences())
+}
+
+// checkFit reports that a learner's data has outgrown the target, which stays empty until the promotion.
+func (d *decision) checkFit() phase.Outcome {
+	if d.spec.Learner == nil || d.Source == nil || d.Target == nil {
+		return phase.Proceed()
+	}
+	var limits restorefit.Limits
+	limits.ReadMembers(d.Target, nil, nil)
+	for _, m := range d.Source.Status.Members {
+		if problem := limits.Check(restorefit.Data{SizeBytes: m.DBSizeInUseBytes}); problem.Reason != "" {
+			d.steady = true
+			return stall(problem.Reason, "EtcdCluster %s is too small for a promotion: %s", d.Target.Name, problem.Message)
+		}
+	}
+	return phase.Proceed()
 }
 
 func (d *decision) checkLag() phase.Outcome {

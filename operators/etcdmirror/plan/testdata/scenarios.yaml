@@ -151,6 +151,11 @@ cases:
   status: "every write after revision 100 (all writes before 2026-01-01T11:59:58Z are included); the source is unreachable, so their number is unknown; revisions missing: at least 3"
 - {name: agents are removed afterwards, given: {mirror: {status: {phase: Promoted}}}, want: Promoted Ready/Promoted Remove}
 
+- name: a learner has outgrown the target
+  with: [learner]
+  given: {source: {status: {members: [{dbSizeInUseBytes: 3221225472}]}}}
+  want: Mirroring Stalled/DoesNotFit Run
+  status: quota is 2048 MiB
 - name: a learner that has lost data is not promotable
   with: [learner, promote]
   given: {agents: [{report: {revision: 1, syncedUntil: "0001-01-01T00:00:00Z"}}]}
