@@ -118,6 +118,12 @@ func TestFinalBackupCoversDedicatedEtcds(t *testing.T) {
 			t.Errorf("with backups up to %s, the final backup is stored: %t", cluster, got)
 		}
 	}
+	for _, moved := range []bool{false, true} {
+		tc = servingWithPodsEtcd(v1alpha1.DedicatedEtcd{Initialized: true, Moved: moved}).o.Tenant
+		if got := FinalBackupStored(tc, ActiveBackups(tc, all[:2])); got == moved {
+			t.Errorf("during a split that has moved the pods (%t), the final backup is stored without them: %t", moved, got)
+		}
+	}
 }
 
 func TestHibernationOrder(t *testing.T) {

@@ -57,10 +57,13 @@ func storedFinalSnapshot(t *v1alpha1.TenantCluster, b v1alpha1.EtcdBackup) bool 
 		!tenant.IsTrue(b.Status.Conditions, v1alpha1.StalledCondition)
 }
 
-// clusterWithoutBackup names the first of the tenant's EtcdClusters to which no active EtcdBackup refers.
+// clusterWithoutBackup names the first of the tenant's EtcdClusters to which no active EtcdBackup refers. It skips an
+// etcd that awaits its split: it has no data of its own, and gets its EtcdBackups before the cutover.
 func clusterWithoutBackup(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) string {
-	for _, name := range servingClusterNames(t) {
-		if !slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return b.Spec.ClusterRef.Name == name }) {
+	for _, resource := range datastore.Resources(t) {
+		name, record := t.ServingEtcdCluster(resource), t.DedicatedEtcdStatus(resource)
+		awaitsSplit := record.Resource != "" && !record.Routed && !record.Moved
+		if !awaitsSplit && !slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return b.Spec.ClusterRef.Name == name }) {
 			return name
 		}
 	}
