@@ -296,7 +296,8 @@ func TestPreflight(t *testing.T) {
 		change(&o)
 		return Run(ctx, o, f.log())
 	}
-	if result, err := check(func(*Options) {}); err != nil || result.Keys != 3 || result.Revision != revision {
+	if result, err := check(func(*Options) {}); err != nil || result.Keys != 3 || result.Revision != revision ||
+		result.StoredBytes <= result.SizeBytes {
 		t.Errorf("got %+v: %v", result, err)
 	}
 	for reason, change := range map[string]func(*Options){

@@ -22,10 +22,8 @@ const (
 // sourceInfo is what the preflight checks learn about the source.
 type sourceInfo struct {
 	agentapi.Result
-	id string
-	// storedBytes estimates the space that the keys need in the target, including the history that is copied.
-	storedBytes int64
-	hasAuth     bool
+	id      string
+	hasAuth bool
 }
 
 func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
@@ -66,7 +64,7 @@ func hasAuth(ctx context.Context, c *replica.Member) bool {
 
 func (s *sourceInfo) count(kv *mvccpb.KeyValue) error {
 	size := replica.SizeOf(kv)
-	s.Keys, s.SizeBytes, s.storedBytes = s.Keys+1, s.SizeBytes+size, s.storedBytes+size+entryOverhead
+	s.Keys, s.SizeBytes, s.StoredBytes = s.Keys+1, s.SizeBytes+size, s.StoredBytes+size+entryOverhead
 	return nil
 }
 
@@ -83,7 +81,7 @@ func inspectV3(ctx context.Context, o Options) (s sourceInfo, err error) {
 	s.id, s.EtcdVersion, s.Revision, s.hasAuth = c.Initial.ClusterID, status.Version, status.Header.Revision, hasAuth(ctx, c)
 	err = c.Scan(ctx, scope(o.Prefix), 0, s.count)
 	if o.Seed && o.Prefix == "" {
-		s.storedBytes = max(s.storedBytes, status.DbSizeInUse)
+		s.StoredBytes = max(s.StoredBytes, status.DbSizeInUse)
 	}
 	return s, err
 }
@@ -149,5 +147,5 @@ func checkQuota(o Options, s sourceInfo, t *target, status *pb.StatusResponse) e
 		}
 		otherBytes = status.DbSizeInUse + max(0, s.Revision-t.lastRevision)*(entryOverhead+int64(len(t.key)))
 	}
-	return t.CheckQuota(cmp.Or(status.DbSizeQuota, o.TargetQuotaBytes), s.storedBytes, otherBytes)
+	return t.CheckQuota(cmp.Or(status.DbSizeQuota, o.TargetQuotaBytes), s.StoredBytes, otherBytes)
 }

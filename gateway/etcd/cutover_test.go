@@ -38,6 +38,22 @@ func TestReplicasFollowTheFirstOutcome(t *testing.T) {
 	}
 }
 
+func TestSwitchToALostClusterCanBeWithdrawn(t *testing.T) {
+	t.Parallel()
+	source := etcdtest.Start(t, etcdtest.Options{})
+	f := newFixture(t, source)
+	backends := fmt.Sprintf(`backends: [{name: new, endpoints: ["http://%s"]}]`, etcdtest.Address(t))
+	f.push(`routing: {%s, fences: [{id: lost, prefix: /pods/, deadline: %q, committed: true, switch: true,
+  route: {prefix: /pods/, backend: new}}]}`, backends, time.Now().Format(time.RFC3339))
+	write := f.inBackground(clientv3.OpPut("/pods/a", ""))
+	f.awaitPage("/status", `"queued":1`)
+	f.push(`routing: {%s}`, backends)
+	must(t, <-write)
+	if f.count(source.Client(), "/pods/a") != 1 {
+		t.Error("the held write did not reach the source")
+	}
+}
+
 func TestWatchIsHandedOverToAClusterWithOtherRevisions(t *testing.T) {
 	t.Parallel()
 	const pods = "/registry/pods/"

@@ -150,13 +150,14 @@ func removeUnusedBackend(routing *etcdgatewayapi.Routing, name string) {
 	}
 }
 
-func (s *state) removeOrigin(routing *etcdgatewayapi.Routing) {
+// disconnect ends the handover of watches from a backend, and removes it unless a route still uses it.
+func disconnect(routing *etcdgatewayapi.Routing, backend string) {
 	for i, route := range routing.Routes {
-		if s.cameFromOrigin(route) {
+		if route.Previous.Backend == backend {
 			routing.Routes[i].Previous = etcdgatewayapi.Origin{}
 		}
 	}
-	removeUnusedBackend(routing, s.originBackend())
+	removeUnusedBackend(routing, backend)
 }
 
 // setFence replaces the migration's fence, the gateway rule that pauses its clients. An empty f.ID only removes it.

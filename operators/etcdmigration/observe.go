@@ -144,7 +144,7 @@ func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 	task := plan.Task{State: agentpod.StateOf(pod, s.Now)}
 	switch result := agentrun.ExitResult(pod); {
 	case result.Refusal == nil && result.Done:
-		task.Result = &plan.Result{Keys: result.Keys, SizeBytes: result.SizeBytes}
+		task.Result = &plan.Result{Keys: result.Keys, SizeBytes: result.SizeBytes, StoredBytes: result.StoredBytes}
 	case result.Refusal == nil: // The pod has not exited with a result.
 	case problemOf(result.Refusal).Transient:
 		task.Problem = agentrun.AsProblem(result.Refusal)

@@ -192,6 +192,8 @@ type Result struct {
 	SizeBytes        int64  `json:"sizeBytes,omitempty"`
 	EtcdVersion      string `json:"etcdVersion,omitempty"`
 	HasBundle        bool   `json:"hasBundle,omitempty"`
+	// StoredBytes is a migration preflight's estimate of the target's database, with the history that is copied.
+	StoredBytes int64 `json:"storedBytes,omitempty"`
 	// KubernetesVersion and ServiceCIDRs are those of the tenant, if its credentials bundle records them.
 	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
 	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`

@@ -218,7 +218,20 @@ func (d *decision) commitFence() phase.Outcome {
 
 // isSwitching reports whether clients may have moved although the status has no cutover. Nothing may then remove the fence.
 func (d *decision) isSwitching() bool {
-	return d.Gateway.Fence.Switch && d.cutover() == nil && !d.anyReplica(func(r Replica) bool { return r.Aborted })
+	return d.Gateway.Fence.Switch && d.cutover() == nil && !d.anyReplica(func(r Replica) bool { return r.Aborted }) &&
+		!d.givesUpLostDestination()
+}
+
+// givesUpLostDestination reports whether the migration was deleted while no outcome can ever be written, and every
+// replica confirms that it has moved no client.
+func (d *decision) givesUpLostDestination() bool {
+	destination := d.destination().Object
+	if !d.deleted() || destination == nil || d.Now.Before(d.Gateway.Fence.Deadline) || len(d.Gateway.Replicas) == 0 {
+		return false
+	}
+	stalled := apimeta.FindStatusCondition(destination.Status.Conditions, v1alpha1.StalledCondition)
+	lost := stalled != nil && (stalled.Reason == v1alpha1.DataLostReason || stalled.Reason == v1alpha1.QuorumLostReason)
+	return lost && !d.anyReplica(func(r Replica) bool { return r.Switched || r.Problem != "" })
 }
 
 // awaitOutcome waits for the replicas to report the switch. It needs no agent, which may have been lost meanwhile.
@@ -237,7 +250,8 @@ func (d *decision) awaitOutcome() phase.Outcome {
 	}
 	_, to := Ends(d.Migration)
 	return d.waitOrStall(GatewayUnavailableReason, "waiting for the gateway to record the outcome of the cutover in "+
-		"EtcdCluster %s; check that cluster and the gateway's log", to)
+		"EtcdCluster %s; check that cluster and the gateway's log. If it reports DataLost or QuorumLost, delete this "+
+		"EtcdMigration to leave the clients where they were", to)
 }
 
 func (d *decision) commit(seal Seal) phase.Outcome {

@@ -154,7 +154,7 @@ type Task struct {
 }
 
 // Result is the outcome of a pod that runs once.
-type Result struct{ Keys, SizeBytes int64 }
+type Result struct{ Keys, SizeBytes, StoredBytes int64 }
 
 // Steps of an agent that decisions depend on.
 const (

@@ -202,7 +202,7 @@ func TestPreflightRefusesWithoutAChange(t *testing.T) {
 			w.asSplitAfterMigration()
 			w.o.Source.Object.Spec = v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{}}
 		}},
-		{"DoesNotFit", "3072 MiB", func(w *world) { w.o.Target.VolumeBytes = 2 << 30 }},
+		{"DoesNotFit", "4256 MiB", func(w *world) { w.o.Target.VolumeBytes = 4200 << 20 }},
 		{"TargetNotEmpty", "has keys", func(w *world) {
 			w.asSplit()
 			w.runUntil(func() bool { return w.o.Pods[plan.PreflightRole].Finished })

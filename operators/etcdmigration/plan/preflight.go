@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -205,9 +206,10 @@ func (d *decision) runPreflight() phase.Outcome {
 		return cmp.Or(d.runPod(PreflightRole), d.wait("checking both clusters"))
 	}
 	d.status.Keys, d.status.SizeBytes = task.Result.Keys, task.Result.SizeBytes
-	if volume := d.Target.VolumeBytes; volume > 0 && d.status.SizeBytes >= volume {
-		return refuse(DoesNotFitReason, "the data takes %d MiB, and each volume of EtcdCluster %s has %d MiB; use a target "+
-			"with larger volumes", d.status.SizeBytes>>20, d.spec.Target.Name, volume>>20)
+	need := max(task.Result.SizeBytes, task.Result.StoredBytes) + etcdnames.MinWALBytes
+	if volume := d.Target.VolumeBytes; volume > 0 && need > volume {
+		return refuse(DoesNotFitReason, "the data takes %d MiB with its history and etcd's WAL, and each volume of EtcdCluster %s "+
+			"has %d MiB; use a target with larger volumes", need>>20, d.spec.Target.Name, volume>>20)
 	}
 	return phase.Proceed()
 }

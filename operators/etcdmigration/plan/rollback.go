@@ -107,6 +107,10 @@ func (d *decision) cancelAfterCutover() phase.Outcome {
 		d.status.Fence, d.plan.Urgent = nil, true
 		return d.wait("removing the fence")
 	}
-	return cmp.Or(phase.First(d.removeFence, d.removeOrigin),
-		phase.Succeed(CanceledReason, "the EtcdMigration was deleted after its commit point; no data was deleted"))
+	return phase.First(d.removeFence, d.removeOrigin, func() phase.Outcome {
+		if Reversed(d.Migration) && d.Gateway.Exists { // An unused backend would block the deletion of its cluster.
+			d.do(RemoveBackend)
+		}
+		return phase.Succeed(CanceledReason, "the EtcdMigration was deleted after its commit point; no data was deleted")
+	})
 }

@@ -41,6 +41,8 @@ type world struct {
 	// outcomes has the first proposal for each fence.
 	outcomes  map[string]string
 	hasOrigin bool
+	// lost names a cluster in which no outcome can be written.
+	lost string
 
 	// acknowledged counts the client's writes, and stored those that each cluster has.
 	acknowledged int
@@ -120,7 +122,7 @@ func (w *world) write() {
 }
 
 func (w *world) endFence(r *replica) {
-	if f := r.fence; f.Committed && !r.down && (f.Switch || !w.o.Now.Before(f.Deadline)) {
+	if f := r.fence; f.Committed && !r.down && r.destination != w.lost && (f.Switch || !w.o.Now.Before(f.Deadline)) {
 		w.outcomes[f.ID] = cmp.Or(w.outcomes[f.ID], map[bool]string{true: "Switched", false: "Aborted"}[f.Switch])
 		r.outcome = w.outcomes[f.ID]
 	}
@@ -245,7 +247,7 @@ func (w *world) runOthers() {
 			continue
 		}
 		if task.Running = role == plan.MigrateRole || role == plan.RollbackRole; !task.Running {
-			task.Finished, task.Result = true, &plan.Result{Keys: 7, SizeBytes: 3 << 30}
+			task.Finished, task.Result = true, &plan.Result{Keys: 7, SizeBytes: 3 << 30, StoredBytes: 4 << 30}
 		}
 		w.o.Pods[role] = task
 	}
