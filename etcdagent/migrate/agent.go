@@ -211,7 +211,7 @@ func (a *agent) claim(ctx context.Context, t *target) error {
 		return agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s has lost the key %s; start a new migration", t.Name, t.key)
 	}
 	if !a.Overwrite {
-		if err := t.CheckEmpty(ctx, scope("")); err != nil {
+		if err := t.checkUnused(ctx, a.Seed); err != nil {
 			return err
 		}
 	}

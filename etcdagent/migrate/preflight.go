@@ -7,6 +7,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -46,10 +47,18 @@ func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
 	}
 	var notEmptyErr error
 	if !o.Overwrite && !t.hasStateKey() { // A target that this migration has already written to need not be empty.
-		notEmptyErr = t.CheckEmpty(ctx, scope(""))
+		notEmptyErr = t.checkUnused(ctx, o.Seed)
 	}
 	return s.Result, cmp.Or(checkDistinct(s.id, t), checkVersions(o, s.EtcdVersion, status.Version), notEmptyErr,
 		checkAuth(ctx, o, s, t), checkRevisionGap(o, s, t), checkQuota(o, s, t, status))
+}
+
+// checkUnused refuses a target with data. A seed may replace the compaction key, which a tenant's etcd has even after
+// an empty restore.
+func (t *target) checkUnused(ctx context.Context, seeds bool) error {
+	return t.CheckEmpty(ctx, replica.Scope{Exclude: func(key []byte) bool {
+		return isState(key) || seeds && string(key) == database.CompactionKey
+	}})
 }
 
 // hasAuth reports whether authentication is enabled. etcd 3.4 cannot report that, so it falls back to whether the agent

@@ -39,6 +39,23 @@ func TestTenantFollowsTheEtcdThatServesIt(t *testing.T) {
 	b.awaitField("tenantcluster/busy", `{.status.conditions[?(@.type=="Stalled")]['reason', 'message']}`, "DataLost EtcdCluster next")
 }
 
+func TestTenantMovesBackToItsOwnEtcd(t *testing.T) {
+	b := &busyTenant{Tenant: hosted.New(scenario.NewOwn(t), "busy", "")}
+	b.createTarget()
+	b.etcd("migrate", b.Name, "next", "--soak=0s")
+	b.Kubectl("wait", "etcdmigrations", "--all", "--for=condition=Ready", "--timeout=2m")
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "early"}, StringData: map[string]string{"key": "value"}}
+	_, err := b.API.CoreV1().Secrets("default").Create(b.Context(), secret, metav1.CreateOptions{})
+	noError(b.Tenant, err)
+
+	b.etcd("restore", b.Name, "--empty", "--yes")
+	b.etcd("migrate", "next", b.Name, "--soak=0s")
+	b.awaitField("tenantcluster/busy", "[{.status.etcd.servedBy}]", "[]")
+	b.Kubectl("delete", "etcdcluster/next", "--cascade=foreground")
+	b.AwaitReady()
+	b.awaitSecret()
+}
+
 func (b *busyTenant) secretSurvivesRotationAndRestore() {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "early"}, StringData: map[string]string{"key": "value"}}
 	_, err := b.API.CoreV1().Secrets("default").Create(b.Context(), secret, metav1.CreateOptions{})
