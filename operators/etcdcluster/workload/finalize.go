@@ -85,7 +85,8 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 func (r *Reconciler) runWhileInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, gatewayOwner string) (reconcile.Result, error) {
 	blocked := etcdset.Problem{Reason: InUseReason, Message: fmt.Sprintf(
 		"deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
-			"set deletionPolicy to Retain and create this EtcdCluster again, or roll back a migration whose soak has not ended. "+
+			"set deletionPolicy to Retain and create this EtcdCluster again, which interrupts its clients, or roll back a "+
+			"migration whose soak has not ended. "+
 			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", gatewayOwner)}.Condition()
 	if controllerutil.ContainsFinalizer(ec, metav1.FinalizerDeleteDependents) { // Garbage collection would delete new objects.
 		return r.reportAndRequeue(ctx, ec, outcome{condition: blocked}, inUseInterval, nil)

@@ -104,6 +104,10 @@ func (d *decision) soakEnd() time.Time { return d.status.Cutover.Time.Add(soak(d
 func (d *decision) soak() phase.Outcome {
 	d.status.Progress = nil
 	if left := d.deletePods(Roles()...); left || d.Now.Before(d.soakEnd()) {
+		if d.Target.Object == nil {
+			return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+d.spec.Target.Name+
+				", which has the data, does not exist; create it again")
+		}
 		return d.wait("the target has the data; %s. A rollback is possible until %s", d.clientHint(),
 			d.soakEnd().UTC().Format(time.RFC3339))
 	}

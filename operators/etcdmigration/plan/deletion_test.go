@@ -42,3 +42,11 @@ func TestDeletionEndsASwitchToALostCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestSoakReportsADeletedTarget(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationSoaking)
+	w.o.Target.Object = nil
+	w.step(false)
+	w.expect("Soaking Stalled/ClusterUnavailable", "create it again")
+}

@@ -29,18 +29,28 @@ func (d *decision) checkCluster() phase.Outcome {
 	name := d.spec.ClusterRef.Name
 	switch {
 	case d.Cluster == nil && d.status.Previous != nil, d.status.Namespace != "" && d.status.Namespace != d.Names.Namespace:
-		return d.fail(ClusterUnavailableReason, "EtcdCluster %s was deleted during the restore", name)
+		return d.failForDeletion()
 	case d.Cluster == nil:
 		return d.waitOrStall(ClusterUnavailableReason, fmt.Sprintf(
 			"EtcdCluster %s does not exist; create it or its TenantCluster, with initialData: Restore", name))
 	case etcdset.IsBeingRemoved(d.Cluster): // The deletion may wait for a claim that the seed pod holds.
-		d.status.KeepLock = d.status.KeepLock || d.status.Phase == v1alpha1.RestoreSeeding || d.status.ClusterID != ""
-		return d.fail(ClusterUnavailableReason, "EtcdCluster %s is being deleted", name)
+		return d.failForDeletion()
 	}
 	if d.status.Previous == nil {
 		d.status.Previous = new(d.identity())
 	}
 	return d.checkImported()
+}
+
+func (d *decision) failForDeletion() phase.Outcome {
+	message := "EtcdCluster " + d.spec.ClusterRef.Name + " was deleted during the restore"
+	if d.status.Phase == v1alpha1.RestoreSeeding || d.status.Phase == v1alpha1.RestoreStarting {
+		d.status.KeepLock = true
+		message += fmt.Sprintf(". If its volumes were retained, that of %s may already have the restored data, and a new "+
+			"cluster of that name may start with either data and replace the other; copy the volumes that you need first",
+			d.status.Member)
+	}
+	return phase.Fail(ClusterUnavailableReason, message)
 }
 
 func (d *decision) checkImported() phase.Outcome {

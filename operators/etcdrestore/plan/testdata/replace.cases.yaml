@@ -32,6 +32,10 @@ cases:
     seed: {exists: true}
   want: Failed Stalled/ClusterUnavailable []
   status: '"keepLock":true'
+- name: a cluster that retains its volumes is deleted
+  given: {cluster: null}
+  want: Failed Stalled/ClusterUnavailable []
+  message: that of etcd-0 may already have the restored data
 - name: a deletion that may be blocked does not end the restore
   given:
     cluster: {metadata: {deletionTimestamp: "2026-01-01T00:00:05Z", finalizers: [metapilot.io/delete-etcd-data]}}
