@@ -107,7 +107,8 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 		return err
 	}
 	var limits restorefit.Limits
-	limits.ReadMembers(s.Cluster, s.target.Tenant, statefulSet)
+	limits.ReadSpec(s.Cluster, s.target.Tenant)
+	limits.ReadMembers(s.target.Storage, statefulSet)
 	if tenant := s.keyOwner(); tenant != nil {
 		limits.ReadTenant(tenant)
 	}

@@ -56,13 +56,9 @@ type state struct {
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
-	err := agentrun.Observe(ctx, s,
+	return s, agentrun.Observe(ctx, s,
 		r.observeCluster, r.observeTenant, r.observeServedTenant, r.observeOthers, r.observeOperations, r.observeWorkload,
 		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck)
-	if s.Cluster != nil {
-		s.Workload.ReadMembers(s.Cluster, s.tenant, s.workload)
-	}
-	return s, err
 }
 
 func (s *state) key(name string) client.ObjectKey {
@@ -166,6 +162,9 @@ func (r *Reconciler) observeOperations(ctx context.Context, s *state) error {
 }
 
 func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) {
+	if s.Cluster != nil {
+		s.Workload.ReadSpec(s.Cluster, s.tenant)
+	}
 	if s.target == nil {
 		return nil
 	}
@@ -178,6 +177,7 @@ func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) 
 	} else if w != nil {
 		s.Workload.Exists, s.Workload.Stopped = true, *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation
 	}
+	s.Workload.ReadMembers(s.target.Storage, s.workload)
 	for i := range int32(etcdnames.MaxMembers) {
 		if err := r.observeMember(ctx, s, i); err != nil {
 			return err

@@ -92,7 +92,7 @@ func (d *decision) checkFit() phase.Outcome {
 		return phase.Proceed()
 	}
 	var limits restorefit.Limits
-	limits.ReadMembers(d.Target, nil, nil)
+	limits.ReadSpec(d.Target, nil)
 	for _, m := range d.Source.Status.Members {
 		if problem := limits.Check(restorefit.Data{SizeBytes: m.DBSizeInUseBytes}); problem.Reason != "" {
 			d.steady = true

@@ -61,8 +61,8 @@ func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
 	l.Sidecars = strings.Join(auxiliary.PossiblePlugins(t), " ")
 }
 
-// ReadMembers sets the limits of etcd. Without a StatefulSet they follow from the spec of the cluster, or of its tenant.
-func (l *Limits) ReadMembers(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluster, members *appsv1.StatefulSet) {
+// ReadSpec sets the limits that etcd would be deployed with. The owner is the tenant of a tenant's etcd, or nil.
+func (l *Limits) ReadSpec(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluster) {
 	var args []string
 	if m := ec.Spec.Managed; m != nil {
 		l.VolumeBytes, l.EtcdVersion = m.Storage.Size.Value(), m.Version
@@ -71,10 +71,22 @@ func (l *Limits) ReadMembers(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantClu
 		l.VolumeBytes = owner.Spec.Etcd.Storage.Size.Value()
 		l.EtcdVersion, args = tenantplan.DesiredEtcd(owner)
 	}
-	if members != nil {
-		template := members.Spec.Template
-		l.EtcdVersion, args = template.Annotations[tenantplan.VersionAnnotation], template.Spec.Containers[0].Args
+	l.readQuota(args)
+}
+
+// ReadMembers replaces the limits of ReadSpec with the deployed ones. The StatefulSet may be nil.
+func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.StatefulSet) {
+	l.VolumeBytes = storage.Size.Value()
+	if members == nil {
+		return
 	}
+	l.EtcdVersion = members.Spec.Template.Annotations[tenantplan.VersionAnnotation]
+	for _, container := range members.Spec.Template.Spec.Containers {
+		l.readQuota(container.Args)
+	}
+}
+
+func (l *Limits) readQuota(args []string) {
 	for _, arg := range args {
 		if quota, found := strings.CutPrefix(arg, "--quota-backend-bytes="); found {
 			l.QuotaBytes, _ = strconv.ParseInt(quota, 0, 64) // etcd rejects an invalid one.

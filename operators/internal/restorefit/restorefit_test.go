@@ -32,7 +32,7 @@ func TestLimitsOfATenantWithoutAStatefulSet(t *testing.T) {
 		require.NoError(t, yaml.UnmarshalStrict([]byte(tc.tenant), tenant))
 		var limits restorefit.Limits
 		limits.ReadTenant(tenant)
-		limits.ReadMembers(&v1alpha1.EtcdCluster{}, tenant, nil)
+		limits.ReadSpec(&v1alpha1.EtcdCluster{}, tenant)
 		if got := limits.Check(tc.data); got.Reason != tc.want {
 			t.Errorf("%s with %+v: got %+v, want %q", tc.tenant, tc.data, got, tc.want)
 		}
