@@ -120,15 +120,16 @@ func (w Workload) statefulSet(objects Set, template corev1.PodTemplateSpec, hist
 // minAvailable sizes the PodDisruptionBudget. A single member gets none (0) unless requested, as it would block drains.
 func (w Workload) minAvailable() int32 {
 	drainSize := drainapi.Members(w.Cluster, w.Spec.Members) // A node drain scales a single member up while it moves.
+	// Pods without a vote can be ready, so they must not stand in for voters. A new member knows that it is a learner only
+	// once it has its snapshot, and a request to /readyz that spans that moment can pass all checks.
+	quorum := w.voters()/2 + 1 + max(0, w.Replicas()-w.voters())
 	switch {
 	case drainSize > w.Spec.Members && w.Spec.SingleEndpoint: // A client knows only one member, so none may be evicted.
 		return drainSize
 	case drainSize > w.Spec.Members:
-		return drainSize/2 + 1
-	case w.voters() > 1:
-		return w.voters()/2 + 1
-	case !w.isStopped() && (w.Spec.GuardSingle || drainapi.IsGuarded(w.Cluster)):
-		return 1
+		return max(quorum, drainSize/2+1)
+	case w.voters() > 1, !w.isStopped() && (w.Spec.Members > 1 || w.Spec.GuardSingle || drainapi.IsGuarded(w.Cluster)):
+		return quorum
 	}
 	return 0
 }

@@ -58,9 +58,9 @@ func TestScalingRestartsNoMember(t *testing.T) {
 		want                      string
 	}{
 		{1, 1, 1, "replicas=1 minAvailable=0 servers=1"},
-		{3, 1, 1, "replicas=1 minAvailable=0 servers=1"},
-		{3, 2, 1, "replicas=2 minAvailable=0 servers=1"},
-		{3, 3, 2, "replicas=3 minAvailable=2 servers=1"},
+		{3, 1, 1, "replicas=1 minAvailable=1 servers=1"},
+		{3, 2, 1, "replicas=2 minAvailable=2 servers=1"},
+		{3, 3, 2, "replicas=3 minAvailable=3 servers=1"},
 		{3, 3, 3, "replicas=3 minAvailable=2 servers=3"},
 		{5, 5, 5, "replicas=5 minAvailable=3 servers=5"},
 		{1, 5, 5, "replicas=5 minAvailable=3 servers=1"},

@@ -23,11 +23,14 @@ func TestOneMemberIsReplacedAtATime(t *testing.T) {
 		"another one is not there":      {"etcd-0 doubtful, etcd-1", ""},
 		"the leader goes last":          {"a-leader doubtful, etcd-1 doubtful, etcd-2", "etcd-1"},
 		"another one has no quorum":     {"etcd-0 doubtful, etcd-1, isolated", ""},
+		"another one has no vote":       {"etcd-0 doubtful, etcd-1, learner", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := &sizedComponent{name: "etcd", container: "etcd", replicas: 3, progress: map[string]podresize.Progress{}}
 			c.etcdCluster = &v1alpha1.EtcdCluster{
-				Status: v1alpha1.EtcdClusterStatus{Leader: "a-leader", Members: []v1alpha1.EtcdMember{{Name: "isolated"}}},
+				Status: v1alpha1.EtcdClusterStatus{Leader: "a-leader", Members: []v1alpha1.EtcdMember{
+					{Name: "isolated"}, {Name: "learner", Role: "Learner", Healthy: true},
+				}},
 			}
 			for _, one := range strings.Split(test.pods, ", ") {
 				name, state, _ := strings.Cut(one, " ")

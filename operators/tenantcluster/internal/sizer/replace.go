@@ -124,9 +124,12 @@ func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
 	}
 	if ec := c.etcdCluster; ec != nil {
 		m.Leader = ec.Status.Leader == pod.Name
-		m.Healthy = m.Healthy && !slices.ContainsFunc(ec.Status.Members, func(s v1alpha1.EtcdMember) bool {
-			return s.Name == pod.Name && !s.Healthy
-		})
+		for _, listed := range ec.Status.Members {
+			if listed.Name == pod.Name {
+				m.Ready = m.Ready && listed.Role != "Learner" // A new learner can be ready for a while, but has no vote.
+				m.Healthy = m.Ready && listed.Healthy
+			}
+		}
 	}
 	return m
 }
