@@ -14,7 +14,7 @@ var (
 	mirrorReady = gaugeSet.Declare("metapilot_etcd_mirror_ready",
 		"1 if the EtcdMirror is in sync or promoted, else 0.", "source", "target")
 	mirrorPromotable = gaugeSet.Declare("metapilot_etcd_mirror_promotable",
-		"1 if the standby has a complete copy that no check has faulted, else 0. Absent after the promotion.", "source", "target")
+		"1 if the EtcdMirror's Promotable condition is true, else 0. Absent after the promotion.", "source", "target")
 	lagSeconds = gaugeSet.Declare("metapilot_etcd_mirror_lag_seconds",
 		"Age of the oldest write that the standby may lack. It keeps growing while the source or the agents are down.", "source", "target")
 	maxLagSeconds = gaugeSet.Declare("metapilot_etcd_mirror_max_lag_seconds",

@@ -180,7 +180,7 @@ groups:
       severity: warning
     annotations:
       summary: EtcdMirror {{ $labels.namespace }}/{{ $labels.name }} has no usable standby.
-      description: The copy has not finished, or differs from the source. Its Ready condition has the cause.
+      description: The copy has not finished, differs from the source, or does not fit the target. Its Ready condition has the cause.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrornotpromotable
   - alert: MetapilotEtcdBackupHistoryLost
     expr: metapilot_etcd_backup_history_lost == 1

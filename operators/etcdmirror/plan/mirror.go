@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
@@ -86,20 +87,26 @@ func (d *decision) checkConsistent() phase.Outcome {
 		d.differences())
 }
 
-// checkFit reports that a learner's data has outgrown the target, which stays empty until the promotion.
 func (d *decision) checkFit() phase.Outcome {
+	if problem := d.fitProblem(); problem.Reason != "" {
+		d.steady = true
+		return phase.Stall(problem.Reason, problem.Message)
+	}
+	return phase.Proceed()
+}
+
+// fitProblem reports that a learner's data has outgrown the target, which stays empty until the promotion.
+func (d *decision) fitProblem() (problem agentpod.Problem) {
 	if d.spec.Learner == nil || d.Source == nil || d.Target == nil {
-		return phase.Proceed()
+		return problem
 	}
 	var limits restorefit.Limits
 	limits.ReadSpec(d.Target, nil)
 	for _, m := range d.Source.Status.Members {
-		if problem := limits.Check(restorefit.Data{SizeBytes: m.DBSizeInUseBytes}); problem.Reason != "" {
-			d.steady = true
-			return stall(problem.Reason, "EtcdCluster %s is too small for a promotion: %s", d.Target.Name, problem.Message)
-		}
+		problem = cmp.Or(problem, limits.Check(restorefit.Data{SizeBytes: m.DBSizeInUseBytes}))
 	}
-	return phase.Proceed()
+	problem.Message = fmt.Sprintf("EtcdCluster %s is too small for a promotion: %s", d.Target.Name, problem.Message)
+	return problem
 }
 
 func (d *decision) checkLag() phase.Outcome {

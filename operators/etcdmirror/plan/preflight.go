@@ -59,7 +59,11 @@ func (d *decision) checkLearner() phase.Outcome {
 }
 
 func (d *decision) checkExclusive() phase.Outcome {
-	if d.Conflict != "" {
+	stalled := apimeta.FindStatusCondition(d.Target.Status.Conditions, v1alpha1.StalledCondition)
+	switch {
+	case d.Conflict != "" && stalled != nil: // The lock of a failed restore does not end by itself.
+		return stall(ClusterUnavailableReason, "EtcdCluster %s is stalled: %s", d.Target.Name, stalled.Message)
+	case d.Conflict != "":
 		return stall(OperationInProgressReason, "%s; the mirror starts when that has finished or is deleted", d.Conflict)
 	}
 	return phase.Proceed()

@@ -307,5 +307,5 @@ tests:
     - exp_labels: {severity: warning, namespace: fleet, name: dr}
       exp_annotations:
         summary: EtcdMirror fleet/dr has no usable standby.
-        description: The copy has not finished, or differs from the source. Its Ready condition has the cause.
+        description: The copy has not finished, differs from the source, or does not fit the target. Its Ready condition has the cause.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrornotpromotable

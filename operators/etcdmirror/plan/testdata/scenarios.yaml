@@ -50,6 +50,12 @@ cases:
   with: [preflight]
   given: {conflict: EtcdMigration move is using EtcdCluster prod}
   want: Preflight Stalled/OperationInProgress
+- name: a failed restore has left its lock on the target
+  with: [preflight]
+  given:
+    conflict: EtcdRestore seed is using EtcdCluster standby
+    target: {status: {conditions: [{type: Stalled, status: "True", message: create a new EtcdRestore}]}}
+  want: Preflight Stalled/ClusterUnavailable
 - name: a target that is not empty is never rebuilt
   with: [preflight]
   given: {agents: [{report: {refusal: {reason: TargetNotEmpty, message: has keys}}}]}
@@ -156,6 +162,11 @@ cases:
   given: {source: {status: {members: [{dbSizeInUseBytes: 3221225472}]}}}
   want: Mirroring Stalled/DoesNotFit Run
   status: quota is 2048 MiB
+- name: a learner that has outgrown the target is not stopped for a promotion
+  with: [learner, promote]
+  given: {source: {status: {members: [{dbSizeInUseBytes: 3221225472}]}}}
+  want: Mirroring Stalled/DoesNotFit Run
+  status: the promotion waits
 - name: a learner that has lost data is not promotable
   with: [learner, promote]
   given: {agents: [{report: {revision: 1, syncedUntil: "0001-01-01T00:00:00Z"}}]}
