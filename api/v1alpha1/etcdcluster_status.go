@@ -270,5 +270,6 @@ const (
 )
 
 // AcceptDataLossAnnotation makes an EtcdCluster that is Stalled with DataLost accept the data that it serves now. The
-// value is given in the condition's message, and is valid for that one loss.
+// value is given in the condition's message, and is valid for that one loss. On a deleted EtcdMigration, it gives up a
+// cutover whose outcome is unknown.
 const AcceptDataLossAnnotation = "metapilot.io/accept-data-loss"

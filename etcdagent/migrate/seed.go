@@ -77,7 +77,7 @@ func (a *agent) buildSeed(ctx context.Context) (agentapi.Result, error) {
 	if !s.Exact {
 		e.Revision += revisionBump
 	}
-	if err := database.Extract(ctx, a.seedPath(), e); err != nil {
+	if err := a.writeSeed(ctx, e, s.Exact); err != nil {
 		return agentapi.Result{}, err
 	}
 	info, err := os.Stat(a.seedPath())
@@ -85,6 +85,21 @@ func (a *agent) buildSeed(ctx context.Context) (agentapi.Result, error) {
 		return agentapi.Result{}, err
 	}
 	return agentapi.Result{Done: true, Revision: e.Revision, KeepRevision: true, SizeBytes: info.Size()}, nil
+}
+
+// writeSeed keeps the history only in an exact copy. In another, no client can read it, and preflight has not counted it.
+func (a *agent) writeSeed(ctx context.Context, e database.Extraction, exact bool) error {
+	if err := database.Extract(ctx, a.seedPath(), e); err != nil || exact {
+		return err
+	}
+	if err := os.RemoveAll(a.snapshotPath()); err != nil { // The compaction needs its space.
+		return err
+	}
+	summary, err := database.Summarize(a.seedPath(), nil)
+	if err == nil {
+		_, err = database.Compact(ctx, a.seedPath(), summary)
+	}
+	return err
 }
 
 func (a *agent) takeSnapshot(ctx context.Context) (clusterID string, revision int64, err error) {

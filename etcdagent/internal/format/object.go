@@ -126,7 +126,7 @@ func decrypt(body io.Reader, name string, keys Keys) (io.Reader, error) {
 	plain, err := age.Decrypt(body, keys.identities...)
 	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
 		return nil, agentapi.Refuse(agentapi.ReasonWrongKey,
-			"%s is encrypted with another key; add that key to the key file", name)
+			"%s is encrypted with another key; add that key to the encryption Secret, or to the --key-file of an export", name)
 	} else if err != nil {
 		return nil, Corrupt(name, err.Error())
 	}

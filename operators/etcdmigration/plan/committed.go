@@ -103,11 +103,11 @@ func (d *decision) soakEnd() time.Time { return d.status.Cutover.Time.Add(soak(d
 // soak waits while a rollback is possible. It deletes the agent first, which would keep renewing the target's leases.
 func (d *decision) soak() phase.Outcome {
 	d.status.Progress = nil
-	if left := d.deletePods(Roles()...); left || d.Now.Before(d.soakEnd()) {
-		if d.Target.Object == nil {
-			return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+d.spec.Target.Name+
-				", which has the data, does not exist; create it again")
-		}
+	switch podsLeft := d.deletePods(Roles()...); {
+	case d.Target.Object == nil:
+		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+d.spec.Target.Name+
+			", which has the data, does not exist; create it again")
+	case podsLeft || d.Now.Before(d.soakEnd()):
 		return d.wait("the target has the data; %s. A rollback is possible until %s", d.clientHint(),
 			d.soakEnd().UTC().Format(time.RFC3339))
 	}

@@ -31,6 +31,11 @@ func TestDeletionEndsASwitchToALostCluster(t *testing.T) {
 		w.o.Migration.DeletionTimestamp = &metav1.Time{}
 		keepsFence("the destination may come back")
 		destination.Status.Conditions = []metav1.Condition{{Type: v1alpha1.StalledCondition, Reason: v1alpha1.QuorumLostReason}}
+		keepsFence("a replica that had switched may have been replaced")
+		w.o.Migration.Annotations = map[string]string{v1alpha1.AcceptDataLossAnnotation: "an earlier fence"}
+		keepsFence("another loss was accepted")
+		w.o.Migration.Annotations[v1alpha1.AcceptDataLossAnnotation] = w.fence.ID
+		destination.Status.Conditions = nil // An imported cluster never reports that it is lost.
 		w.replicas[0].down = true
 		keepsFence("a replica may have switched")
 		w.replicas[0].down = false
@@ -43,10 +48,30 @@ func TestDeletionEndsASwitchToALostCluster(t *testing.T) {
 	}
 }
 
+func TestDeletionEndsASwitchToADeletedTarget(t *testing.T) {
+	w := newWorld(t)
+	w.lost = "new"
+	w.runUntil(func() bool { return w.fence.Switch })
+	w.o.Target.Object = nil
+	w.pass(time.Hour)
+	w.step(false)
+	w.expect("Fencing Stalled/GatewayUnavailable", v1alpha1.AcceptDataLossAnnotation+"="+w.fence.ID)
+	w.o.Migration.Annotations = map[string]string{v1alpha1.AcceptDataLossAnnotation: w.fence.ID}
+	w.o.Migration.DeletionTimestamp = &metav1.Time{}
+	paused := w.acknowledged
+	w.finish()
+	if w.home != "old" || w.acknowledged == paused {
+		t.Errorf("the clients use %s, and have not resumed", w.home)
+	}
+}
+
 func TestSoakReportsADeletedTarget(t *testing.T) {
 	w := newWorld(t)
 	w.reach(v1alpha1.MigrationSoaking)
 	w.o.Target.Object = nil
+	w.step(false)
+	w.expect("Soaking Stalled/ClusterUnavailable", "create it again")
+	w.pass(30 * 24 * time.Hour)
 	w.step(false)
 	w.expect("Soaking Stalled/ClusterUnavailable", "create it again")
 }

@@ -222,16 +222,13 @@ func (d *decision) isSwitching() bool {
 		!d.givesUpLostDestination()
 }
 
-// givesUpLostDestination reports whether the migration was deleted while no outcome can ever be written, and every
-// replica confirms that it has moved no client.
+// givesUpLostDestination reports whether a user has ended a switch whose outcome cannot be read. That takes their
+// consent even if no replica reports a switch, because one that had moved its clients may have been replaced since.
 func (d *decision) givesUpLostDestination() bool {
-	destination := d.destination().Object
-	if !d.deleted() || destination == nil || d.Now.Before(d.Gateway.Fence.Deadline) || len(d.Gateway.Replicas) == 0 {
-		return false
-	}
-	stalled := apimeta.FindStatusCondition(destination.Status.Conditions, v1alpha1.StalledCondition)
-	lost := stalled != nil && (stalled.Reason == v1alpha1.DataLostReason || stalled.Reason == v1alpha1.QuorumLostReason)
-	return lost && !d.anyReplica(func(r Replica) bool { return r.Switched || r.Problem != "" })
+	fence := d.Gateway.Fence
+	accepted := d.deleted() && d.Migration.Annotations[v1alpha1.AcceptDataLossAnnotation] == fence.ID
+	return accepted && !d.Now.Before(fence.Deadline) && len(d.Gateway.Replicas) > 0 &&
+		!d.anyReplica(func(r Replica) bool { return r.Switched || r.Problem != "" })
 }
 
 // awaitOutcome waits for the replicas to report the switch. It needs no agent, which may have been lost meanwhile.
@@ -248,10 +245,11 @@ func (d *decision) awaitOutcome() phase.Outcome {
 	if d.plan.Urgent {
 		return d.wait(pausedMessage)
 	}
-	_, to := Ends(d.Migration)
+	from, to := Ends(d.Migration)
 	return d.waitOrStall(GatewayUnavailableReason, "waiting for the gateway to record the outcome of the cutover in "+
-		"EtcdCluster %s; check that cluster and the gateway's log. If it reports DataLost or QuorumLost, delete this "+
-		"EtcdMigration to leave the clients where they were", to)
+		"EtcdCluster %s; check that cluster and the gateway's log. If it is lost for good, annotate this "+
+		"EtcdMigration with %s=%s and delete it: once all gateway pods respond, the clients continue with %s, without any "+
+		"write that has reached %[1]s", to, v1alpha1.AcceptDataLossAnnotation, fence.ID, from)
 }
 
 func (d *decision) commit(seal Seal) phase.Outcome {

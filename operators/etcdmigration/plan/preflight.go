@@ -171,7 +171,8 @@ func (d *decision) checkServing() phase.Outcome {
 func checkUsable(c *v1alpha1.EtcdCluster) phase.Outcome {
 	switch stalled := apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.StalledCondition); {
 	case c.DeletionTimestamp != nil:
-		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is being deleted; roll this EtcdMigration back")
+		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is being deleted; to keep it, set its "+
+			"deletionPolicy to Retain and create it again, or else delete this EtcdMigration")
 	case stalled != nil && !apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ReadyCondition):
 		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is stalled: "+stalled.Message)
 	}
@@ -208,7 +209,7 @@ func (d *decision) runPreflight() phase.Outcome {
 	d.status.Keys, d.status.SizeBytes = task.Result.Keys, task.Result.SizeBytes
 	need := max(task.Result.SizeBytes, task.Result.StoredBytes) + etcdnames.MinWALBytes
 	if volume := d.Target.VolumeBytes; volume > 0 && need > volume {
-		return refuse(DoesNotFitReason, "the data takes %d MiB with its history and etcd's WAL, and each volume of EtcdCluster %s "+
+		return refuse(DoesNotFitReason, "the data takes %d MiB with etcd's overhead and WAL, and each volume of EtcdCluster %s "+
 			"has %d MiB; use a target with larger volumes", need>>20, d.spec.Target.Name, volume>>20)
 	}
 	return phase.Proceed()
