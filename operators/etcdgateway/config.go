@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -90,9 +91,10 @@ func (r *Reconciler) recoverConfig(ctx context.Context, g *gateway) error {
 }
 
 // hasRouting reports whether clients depend on the gateway, because it pauses them or routes them to another cluster.
-func hasRouting(c etcdgatewayapi.Config) bool {
-	return len(c.Routing.Fences) > 0 ||
-		slices.ContainsFunc(c.Routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend != etcdgatewayapi.DefaultBackend })
+func hasRouting(c etcdgatewayapi.Config) bool { return len(c.Routing.Fences) > 0 || hasMovedKeys(c) }
+
+func hasMovedKeys(c etcdgatewayapi.Config) bool {
+	return slices.ContainsFunc(c.Routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend != etcdgatewayapi.DefaultBackend })
 }
 
 // storeConfig writes the ConfigMap with an optimistic lock. A changed configuration gets a higher version.
@@ -109,20 +111,41 @@ func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgat
 		return userError(fmt.Sprintf("the gateway's configuration exceeds %d bytes; remove some rules", etcdgatewayapi.MaxConfigBytes))
 	}
 	data := map[string]string{configKey: string(configJSON), specKey: string(specJSON)}
-	if err := r.writeConfigMap(ctx, g, data); err != nil {
+	owners, err := r.configOwners(ctx, g, config)
+	if err != nil {
+		return err
+	}
+	if err := r.writeConfigMap(ctx, g, data, owners); err != nil {
 		return err
 	}
 	g.config, g.spec = config, cmp.Or(g.Cluster.Spec.Gateway, g.spec)
 	return nil
 }
 
-func (r *Reconciler) writeConfigMap(ctx context.Context, g *gateway, data map[string]string) (err error) {
+// configOwners makes routes last as long as the outdated data that they bypass, which a recreated EtcdCluster would
+// otherwise serve. A standalone cluster's CA is kept and deleted with its volumes, and imported data is never deleted.
+func (r *Reconciler) configOwners(ctx context.Context, g *gateway, c etcdgatewayapi.Config) ([]metav1.OwnerReference, error) {
+	owners := g.meta("").OwnerReferences
+	switch {
+	case g.target.Tenant != nil || !hasMovedKeys(c):
+		return owners, nil
+	case g.target.Imported:
+		return nil, nil
+	}
+	ca, err := agentrun.Find[corev1.Secret](ctx, r.Cache, client.ObjectKey{Namespace: g.target.Namespace, Name: g.target.ClientCASecret()})
+	if ca != nil {
+		owners = append(owners, metav1.OwnerReference{APIVersion: "v1", Kind: "Secret", Name: ca.Name, UID: ca.UID})
+	}
+	return owners, err
+}
+
+func (r *Reconciler) writeConfigMap(ctx context.Context, g *gateway, data map[string]string, owners []metav1.OwnerReference) (err error) {
 	stored, uid := cmp.Or(g.configMap, &corev1.ConfigMap{ObjectMeta: g.meta("")}), string(g.Cluster.UID)
-	if maps.Equal(stored.Data, data) && stored.Annotations[clusterUIDAnnotation] == uid {
+	if maps.Equal(stored.Data, data) && stored.Annotations[clusterUIDAnnotation] == uid && reflect.DeepEqual(stored.OwnerReferences, owners) {
 		return nil
 	}
 	stored = stored.DeepCopy() // After a failed write, g must still show what is stored.
-	stored.Data, stored.OwnerReferences = data, g.meta("").OwnerReferences
+	stored.Data, stored.OwnerReferences = data, owners
 	metav1.SetMetaDataAnnotation(&stored.ObjectMeta, clusterUIDAnnotation, uid)
 	if g.configMap != nil {
 		err = r.Client.Update(ctx, stored, client.FieldOwner(agentrun.FieldManager))

@@ -73,6 +73,7 @@ func TestController(t *testing.T) {
 	running.Go(func() { _ = m.Start(t.Context()) }) // A failure makes the test time out.
 	t.Cleanup(running.Wait)
 	t.Run("imported", func(t *testing.T) { testImported(&fixture{Client: c, t: t, reconciler: r}) })
+	t.Run("recreated", func(t *testing.T) { testRecreated(&fixture{Client: c, t: t, reconciler: r}) })
 	t.Run("tenant", func(t *testing.T) { testTenant(&fixture{Client: c, t: t, reconciler: r}) })
 }
 

@@ -108,9 +108,20 @@ func (g *gateway) readConfigMap() {
 	if config, err := etcdgatewayapi.Parse([]byte(g.configMap.Data[configKey])); err == nil {
 		g.config, g.Routed = config, hasRouting(config)
 	}
+	if g.target.Tenant == nil && hasMovedKeys(g.config) && g.mayBeOfAnotherEtcd() {
+		g.Problem = "ConfigMap " + g.name() + " has the routes of a migrated etcd with other endpoints; delete it if that " +
+			"was another etcd, or else remove its annotation " + clusterUIDAnnotation + " to keep the routes"
+	}
 	if err := json.Unmarshal([]byte(g.configMap.Data[specKey]), &g.spec); err != nil {
 		g.spec = nil
 	}
+}
+
+// mayBeOfAnotherEtcd reports whether the stored configuration is left from an EtcdCluster with this name and other members.
+func (g *gateway) mayBeOfAnotherEtcd() bool {
+	uid, members := g.configMap.Annotations[clusterUIDAnnotation], g.target.StableEndpoints()
+	return uid != "" && uid != string(g.Cluster.UID) &&
+		!slices.ContainsFunc(g.config.Endpoints, func(endpoint string) bool { return slices.Contains(members, endpoint) })
 }
 
 // observeClients finds out whether an API server uses the gateway, or may yet be created from a template that does.

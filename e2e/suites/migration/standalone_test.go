@@ -49,6 +49,28 @@ func TestColdMigration(t *testing.T) {
 	}
 }
 
+func TestRoutesLastAsLongAsTheSourcesData(t *testing.T) {
+	t.Parallel()
+	s := scenario.NewOwn(t)
+	newStandalone(s, "old", ", gateway: {}")
+	newStandalone(s, "new", "")
+	mustRunEtcd(s, "migrate", "old", "new", "--soak=0s")
+	s.Kubectl("wait", "etcdmigrations", "--all", "--for=condition=Ready", "--timeout=2m")
+	for _, tc := range []struct {
+		policy    string
+		wantRoute bool
+	}{{"Retain", true}, {"Delete", false}} {
+		s.Kubectl("patch", "etcdcluster/old", "--type=merge", fmt.Sprintf(`--patch={"spec": {"managed": {"deletionPolicy": %q}}}`, tc.policy))
+		s.Kubectl("delete", "etcdcluster/old", "--cascade=foreground")
+		newStandalone(s, "old", ", gateway: {}")
+		s.Kubectl("wait", "etcdcluster/old", "--for=jsonpath={.status.gateway.phase}=Ready", "--timeout=2m")
+		status, err := runEtcd(s, "status", "old")
+		if err != nil || strings.Contains(status, "EtcdCluster new, which has the current data") != tc.wantRoute {
+			t.Errorf("after a deletion with %s: %v\n%s", tc.policy, err, status)
+		}
+	}
+}
+
 // The source is an etcd 3.4 process in a node's network namespace.
 func TestMigrationFromV2(t *testing.T) {
 	t.Parallel()

@@ -145,6 +145,7 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	if s.Lock != nil {
 		fields = append(fields, cli.Field("Stopped by", s.Lock.Kind+" "+s.Lock.Name))
 	}
+	fields = append(fields, migrationFields(ec)...)
 	for _, f := range s.Features {
 		fields = append(fields, cli.Field(f.Name, strings.TrimSuffix(f.State+": "+f.Message, ": ")))
 	}
@@ -155,6 +156,20 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	}
 	writeTables(out, memberTable(s.Members), backupTable(related.Backups), restoreTable(related.Restores),
 		findingTable(findings))
+}
+
+// migrationFields show what is moving the cluster's data, and where it has gone.
+func migrationFields(ec *v1alpha1.EtcdCluster) (fields []render.Field) {
+	for _, operation := range ec.Status.Operations {
+		fields = append(fields, cli.Field("Used by", operation.Kind+" "+operation.Name))
+	}
+	if target := ec.RoutedTo(""); target != "" {
+		fields = append(fields, cli.Field("Moved to", "EtcdCluster "+target+", which has the current data"))
+	}
+	if tenant := ec.Status.Serves; tenant != "" {
+		fields = append(fields, cli.Field("Serves", "TenantCluster "+tenant))
+	}
+	return fields
 }
 
 // writeTables writes the tables that have rows.
