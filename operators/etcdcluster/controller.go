@@ -6,12 +6,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -80,6 +83,9 @@ func (s *session) reportAndAct(ctx context.Context, p plan.Plan) (reconcile.Resu
 	} else if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
+	if err := s.saveLoss(ctx, p); err != nil { // This must not hold up repairs.
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to update an annotation of the claims", "annotation", lossAnnotation)
+	}
 	interval := cmp.Or(s.Interval, defaultInterval)
 	if p.AtRest { // The cluster is healthy and there is nothing to do, so only poll it.
 		s.state.history.LastError = ""
@@ -116,6 +122,8 @@ type session struct {
 	state   *state
 	target  etcdaccess.Target
 	access  member.Access
+	// claims are those that this reconcile has read, except for deleted ones.
+	claims []*corev1.PersistentVolumeClaim
 }
 
 // decide observes the cluster and returns the plan. It uses the remembered pods and claims only to confirm that the
@@ -138,8 +146,9 @@ func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	if o.Workload, err = s.readWorkload(ctx); err != nil {
 		return plan.Plan{}, err
 	}
+	s.recoverLoss(&o.Cluster.Status)
 	p := s.probeAndDecide(ctx, o)
-	if p.AtRest {
+	if p.AtRest && !slices.ContainsFunc(s.claims, hasSavedLoss) {
 		s.state.workload, s.state.workloadRead, s.state.claimsRead = o.Workload, o.Now, o.Now
 	}
 	return p, nil

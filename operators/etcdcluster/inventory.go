@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
@@ -71,7 +72,10 @@ func (s *session) readSlot(ctx context.Context, ordinal int32) (slot plan.Slot, 
 		slot.Pod, slot.Node.Name = s.podOf(pod), pod.Spec.NodeName
 	}
 	if claim != nil {
-		slot.Claim = claimOf(claim)
+		slot.Claim, slot.SavedLock = claimOf(claim), etcdset.ReadSavedLock(claim)
+		if !slot.Claim.Terminating {
+			s.claims = append(s.claims, claim)
+		}
 	}
 	for _, m := range s.cluster.Status.Members {
 		if m.Name == name {

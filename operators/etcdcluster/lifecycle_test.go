@@ -43,6 +43,13 @@ var lifeCycle = []struct {
 		wantRestored("backup", 1)(s)
 		s.must(s.client.Delete(s.t.Context(), &v1alpha1.EtcdBackup{ObjectMeta: s.objectMeta()}))
 	}},
+	{name: "older data", start: rollBackData, want: wantRollbackReported},
+	{name: "recreated with older data", start: recreateCluster, want: wantRollbackReported},
+	{name: "accept the loss", start: acceptLoss, want: func(s *subject) {
+		s.awaitReason(v1alpha1.ReadyCondition, plan.ServingReason, "")
+		s.awaitServing(1)
+		s.awaitSavedLoss(false)
+	}},
 	{name: "grow", start: func(s *subject) { s.configure(`{"members": 3}`) }, want: func(s *subject) { s.awaitServing(3) }},
 	{name: "bad flag", start: func(s *subject) {
 		s.kubelet.TakeStarted(s.names.Namespace)
@@ -76,6 +83,12 @@ var lifeCycle = []struct {
 		}
 	}},
 	{name: "recover", start: func(s *subject) { s.startRestore("survivor", `"survivor": {}`) }, want: wantRestored("survivor", 3)},
+	{name: "interrupted restore", start: startUnwantedRestore, want: wantFirstVolumeReplaced},
+	{name: "recreated during a restore", start: forgetRestore, want: wantStopped},
+	{name: "back to the old data", start: func(s *subject) {
+		s.protectClaims(false)
+		s.startRestore("old", fmt.Sprintf(`"survivor": {"member": %q}`, s.names.PodName(2)))
+	}, want: wantRestored("old", 3)},
 	{name: "hibernate", tenantOnly: true, start: func(s *subject) {
 		s.patchStatus(s.owner, `{"initialization": {"controlPlaneInitialized": true}}`)
 		s.patch(s.owner, `{"spec": {"hibernate": true}}`)

@@ -11,10 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
-	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 // act runs the actions in order, and stops at the first that fails.
@@ -54,7 +52,7 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 		},
 		plan.GenerateCAs: func() error { return r.generateCAs(ctx, s) },
 		plan.Lock:        func() error { return r.lock(ctx, s) },
-		plan.Unlock:      func() error { return r.unlock(ctx, s) },
+		plan.Unlock:      func() error { return r.unlock(ctx, s, func() {}) },
 		plan.HandOver:    func() error { return r.handOver(ctx, s, p.Identity, ordinal) },
 		plan.CreateClaim: func() error { return r.createClaim(ctx, s, ordinal) },
 		plan.MarkClaim: func() error {
@@ -69,30 +67,6 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 
 func (r *Reconciler) patch(ctx context.Context, object client.Object, change func()) error {
 	return agentrun.Edit(ctx, r.Client, object, func() bool { change(); return true })
-}
-
-// patchCluster changes the EtcdCluster's status, unless it has changed since it was observed.
-func (r *Reconciler) patchCluster(ctx context.Context, s *state, change func(*v1alpha1.EtcdClusterStatus)) error {
-	return status.Change(ctx, r.Client, s.Cluster, func() { change(&s.Cluster.Status) })
-}
-
-func (r *Reconciler) lock(ctx context.Context, s *state) error {
-	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
-		status.Lock = &v1alpha1.EtcdLock{Kind: plan.LockKind, Name: s.Restore.Name, UID: string(s.Restore.UID)}
-		status.Replicas = new(int32(0))
-	})
-}
-
-// unlock releases the EtcdCluster's lock. The membership controller then starts the members again.
-func (r *Reconciler) unlock(ctx context.Context, s *state) error {
-	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) { status.Lock = nil })
-}
-
-func (r *Reconciler) handOver(ctx context.Context, s *state, identity v1alpha1.EtcdIdentity, ordinal int32) error {
-	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
-		status.Identity, status.Replicas, status.Lock, status.DataLoss = &identity, new(ordinal+1), nil, nil
-		status.Members, status.Leader, status.Endpoints = nil, "", []string{s.Names.ClientURL(ordinal)}
-	})
 }
 
 func (r *Reconciler) create(ctx context.Context, object client.Object) error {
@@ -119,6 +93,11 @@ func (r *Reconciler) createSeed(ctx context.Context, s *state, ordinal int32) er
 	if s.tls != nil && (s.Names.Namespace != s.Restore.Namespace || s.Restore.Spec.Agent != nil) {
 		secret := &corev1.Secret{ObjectMeta: s.meta(s.Names.Namespace, secretName(s.Restore), seedRole), Data: s.tls}
 		if err := r.put(ctx, secret); err != nil {
+			return err
+		}
+	}
+	if !s.Restore.Spec.DryRun {
+		if err := r.saveLock(ctx, s, s.claims[ordinal]); err != nil {
 			return err
 		}
 	}

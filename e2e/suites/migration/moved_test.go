@@ -28,9 +28,9 @@ func TestTenantFollowsTheEtcdThatServesIt(t *testing.T) {
 	b.awaitField("tenantcluster/busy", "{.status.hibernation.phase}", "Hibernated")
 	b.awaitField("statefulset/next", "replicas={.spec.replicas}", "replicas=0")
 	b.patch("etcdcluster/next", `{"managed": {"deletionPolicy": "Delete"}}`)
-	b.awaitField("etcdcluster/next", "{.metadata.finalizers}", "delete-etcd-data")
 	b.Kubectl("delete", "--wait=false", "etcdcluster/next") // A target whose deletion is blocked must still wake and report.
 	b.awaitField("etcdcluster/next", "{.status.conditions[*].reason}", "InUse")
+	b.Kubectl("delete", "etcdcluster/busy") // The tenant recreates it, and still needs the target.
 	b.patch("tenantcluster/busy", `{"hibernate": false}`)
 	b.AwaitReady()
 	b.awaitSecret()

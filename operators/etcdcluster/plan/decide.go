@@ -29,7 +29,8 @@ func Decide(o Observed) Plan {
 	c := newCluster(o)
 	p := Plan{Status: *o.Cluster.Status.DeepCopy()}
 	c.recordWake(&p.Status)
-	if o.Cluster.Status.Lock != nil {
+	c.recoverLock(&p.Status)
+	if p.Status.Lock != nil {
 		return c.locked(p)
 	}
 	dataLoss := c.checkIdentity(&p.Status)
@@ -43,6 +44,15 @@ func Decide(o Observed) Plan {
 	p.AtRest = !s.isSet() && c.allDesiredHealthy() && len(p.Expansions) == 0 && len(c.growingClaims()) == 0
 	p.Recheck = c.recheck(p, s)
 	return p
+}
+
+// recoverLock takes the lock from the claims if the EtcdCluster was recreated during a restore. It stops no running member.
+func (c *cluster) recoverLock(status *v1alpha1.EtcdClusterStatus) {
+	for _, slot := range c.Workload.Slots {
+		if saved := slot.SavedLock; saved != nil && status.Lock == nil && c.Workload.Replicas == 0 {
+			status.Lock, status.Identity = saved.Lock, cmp.Or(status.Identity, saved.Identity)
+		}
+	}
 }
 
 // locked returns the plan while an EtcdRestore holds status.lock: scale to zero, and take no other action.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // Observed is the input of Decide. The caller reads Cluster before it probes the members: a recorded revision can only
@@ -77,6 +78,8 @@ type Slot struct {
 	PeerURL string
 	Pod     *Pod
 	Claim   *Claim
+	// SavedLock is the lock that a restore has left on the claim, or nil.
+	SavedLock *etcdset.SavedLock
 	// Node is the node of the pod, or the last known one if the pod has none.
 	Node Node
 }

@@ -52,7 +52,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if !ec.DeletionTimestamp.IsZero() {
 		return r.finalize(ctx, ec)
 	}
-	if err := r.setFinalizer(ctx, ec, deletesData(ec)); err != nil {
+	if err := r.setFinalizer(ctx, ec, true); err != nil {
 		return reconcile.Result{}, err
 	}
 	s, err := r.observe(ctx, ec)

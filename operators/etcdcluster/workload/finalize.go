@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
@@ -38,7 +39,7 @@ func (r *Reconciler) setFinalizer(ctx context.Context, ec *v1alpha1.EtcdCluster,
 // finds nothing to adopt.
 func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (reconcile.Result, error) {
 	if deletesData(ec) && controllerutil.ContainsFinalizer(ec, finalizer) {
-		gatewayOwner, err := r.gatewayUsing(ctx, ec)
+		gatewayOwner, err := r.userOf(ctx, ec)
 		if err != nil {
 			return reconcile.Result{}, err
 		}
@@ -65,8 +66,17 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
 	return err
 }
 
-// gatewayUsing returns the EtcdCluster whose gateway routes to ec, or "". If there is one, ec may hold its only data.
-func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
+// userOf names the tenant or the cluster whose clients are routed to ec, or "". If there is one, ec may hold its only data.
+func (r *Reconciler) userOf(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
+	var tenants v1alpha1.TenantClusterList // A tenant's gateway keeps serving while its EtcdCluster is recreated.
+	if err := r.Client.List(ctx, &tenants, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return "", fmt.Errorf("listing TenantClusters: %w", err)
+	}
+	for i := range tenants.Items {
+		if t := &tenants.Items[i]; t.DeletionTimestamp.IsZero() && slices.Contains(etcdcache.TargetsOf(t), ec.Name) {
+			return "TenantCluster " + t.Name, nil
+		}
+	}
 	var list v1alpha1.EtcdClusterList
 	if err := r.Client.List(ctx, &list, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return "", fmt.Errorf("listing EtcdClusters: %w", err)
@@ -75,7 +85,7 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 	for i := range list.Items {
 		other := &list.Items[i]
 		if g := other.Status.Gateway; g != nil && other.DeletionTimestamp.IsZero() && slices.ContainsFunc(g.Backends, isThis) {
-			return other.Name, nil
+			return "EtcdCluster " + other.Name, nil
 		}
 	}
 	return "", nil
@@ -84,7 +94,7 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 // runWhileInUse keeps the members running for the gateway's clients, and reports that the deletion is blocked.
 func (r *Reconciler) runWhileInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, gatewayOwner string) (reconcile.Result, error) {
 	blocked := etcdset.Problem{Reason: InUseReason, Message: fmt.Sprintf(
-		"deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
+		"deletion is blocked, because the gateway of %s uses this cluster. To keep the data, "+
 			"set deletionPolicy to Retain and create this EtcdCluster again, which interrupts its clients, or roll back a "+
 			"migration whose soak has not ended. "+
 			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", gatewayOwner)}.Condition()

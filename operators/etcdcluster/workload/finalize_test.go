@@ -56,8 +56,12 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 		[]byte(`{"status": {"gateway": {"backends": [{"cluster": "db", "endpoints": []}]}}}`))))
 	target := &v1alpha1.EtcdCluster{ObjectMeta: c.meta(name)}
 	deleteTarget := func(policy metav1.DeletionPropagation) {
-		must(t, c.patch(`spec: {managed: {deletionPolicy: Delete}}`))
 		c.await(plan.UpToDateReason, "")
+		must(t, c.get(target))
+		if len(target.Finalizers) == 0 {
+			t.Fatal("the cluster has no finalizer, so a deletion could overtake a change of its policy")
+		}
+		must(t, c.patch(`spec: {managed: {deletionPolicy: Delete}}`))
 		must(t, c.client.Delete(t.Context(), target, client.PropagationPolicy(policy)))
 		c.await(workload.InUseReason, "the gateway of EtcdCluster source")
 		etcdtest.Eventually(t, func(context.Context) error {
@@ -79,7 +83,18 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 	c.create(1)
 	deleteTarget(metav1.DeletePropagationForeground) // The StatefulSet is deleted, and has to come back.
 
+	tenant := &v1alpha1.TenantCluster{ObjectMeta: c.meta("shop")}
+	must(t, c.client.Patch(t.Context(), tenant, client.RawPatch(types.ApplyPatchType,
+		[]byte(`{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: shop}, spec: {version: v1.36.3}}`)),
+		client.FieldOwner("test")))
+	must(t, c.client.Status().Patch(t.Context(), tenant, client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "db"}}}`))))
+	c.await(workload.InUseReason, "the gateway of TenantCluster shop")
 	c.remove(source)
+	must(t, c.patch(`spec: {maintenance: {paused: true}}`)) // The next status is from after the source's deletion.
+	c.await(workload.InUseReason, "the gateway of TenantCluster shop")
+	c.expectKeys(1)
+
+	c.remove(tenant)
 	c.awaitGone(target, &corev1.PersistentVolumeClaim{ObjectMeta: c.meta("data-db-0")})
 }
 

@@ -60,10 +60,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 			s.podsByName[pod.Name], s.Pods = pod, append(s.Pods, etcdset.ReadPod(pod))
 		}
 		if claim := new(corev1.PersistentVolumeClaim); read(names.ClaimName(i), claim) {
-			s.Claims, s.ClaimTimes[i] = append(s.Claims, i), claim.CreationTimestamp.Time
-			if !claim.DeletionTimestamp.IsZero() {
-				s.DeletedClaims = append(s.DeletedClaims, names.PodName(i))
-			}
+			s.addClaim(i, claim)
 		}
 	}
 	for _, name := range r.secretNames(ec) {
@@ -72,6 +69,14 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 		}
 	}
 	return s, errs
+}
+
+func (s *snapshot) addClaim(ordinal int32, claim *corev1.PersistentVolumeClaim) {
+	s.Claims, s.ClaimTimes[ordinal] = append(s.Claims, ordinal), claim.CreationTimestamp.Time
+	s.ClaimLocked = s.ClaimLocked || etcdset.ReadSavedLock(claim) != nil
+	if !claim.DeletionTimestamp.IsZero() {
+		s.DeletedClaims = append(s.DeletedClaims, plan.Names(s.Cluster).PodName(ordinal))
+	}
 }
 
 // secretNames lists the cluster's Secrets in deletion order. The CAs go last, as they show that the cluster had data.

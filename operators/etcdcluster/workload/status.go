@@ -45,7 +45,7 @@ func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time
 func (r *Reconciler) reportAndRequeue(
 	ctx context.Context, ec *v1alpha1.EtcdCluster, o outcome, recheck time.Duration, actErr error,
 ) (reconcile.Result, error) {
-	replaceableReasons := []string{etcdset.UpToDateReason, etcdset.ProgressingReason, etcdset.RollingOutReason}
+	replaceableReasons := []string{etcdset.UpToDateReason, etcdset.ProgressingReason, etcdset.RollingOutReason, InUseReason}
 	switch {
 	case agentrun.IsRefused(actErr):
 		refused := etcdset.Problem{

@@ -127,6 +127,7 @@ func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 			continue
 		}
 		t.Claims.Add(ordinal, claim.CreationTimestamp.Time)
+		t.Claims.Locked = t.Claims.Locked || etcdset.ReadSavedLock(claim) != nil
 		t.objects = append(t.objects, claim)
 		if !claim.DeletionTimestamp.IsZero() {
 			t.DeletedClaims = append(t.DeletedClaims, t.names.PodName(ordinal))

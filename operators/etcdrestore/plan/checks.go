@@ -46,9 +46,8 @@ func (d *decision) failForDeletion() phase.Outcome {
 	message := "EtcdCluster " + d.spec.ClusterRef.Name + " was deleted during the restore"
 	if d.status.Phase == v1alpha1.RestoreSeeding || d.status.Phase == v1alpha1.RestoreStarting {
 		d.status.KeepLock = true
-		message += fmt.Sprintf(". If its volumes were retained, that of %s may already have the restored data, and a new "+
-			"cluster of that name may start with either data and replace the other; copy the volumes that you need first",
-			d.status.Member)
+		message += fmt.Sprintf(". If its volumes were retained, that of %s may already have the restored data; while "+
+			"they may differ, a new cluster of that name stays stopped until you create another EtcdRestore", d.status.Member)
 	}
 	return phase.Fail(ClusterUnavailableReason, message)
 }

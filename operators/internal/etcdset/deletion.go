@@ -8,10 +8,11 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// DataFinalizer is only on clusters whose data is to be deleted. Garbage collection removes the rest of any cluster.
+// DataFinalizer carries out a standalone cluster's deletionPolicy. It is there with Retain too, because the policy may
+// change just before the deletion.
 const DataFinalizer = "metapilot.io/delete-etcd-data"
 
-// Reasons of WorkloadReady for a deleted cluster with DataFinalizer.
+// Reasons of WorkloadReady for a deleted cluster with deletionPolicy Delete.
 const (
 	// InUseReason means that the deletion waits, because the cluster is a migration's target.
 	InUseReason = "InUse"

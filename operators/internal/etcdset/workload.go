@@ -84,6 +84,7 @@ type Claims struct {
 	Count  int32
 	Span   int32     // highest ordinal plus one
 	Newest time.Time // creation time
+	Locked bool      // one has a SavedLock
 }
 
 // Add counts one claim.
@@ -126,15 +127,15 @@ func (w Workload) formed() bool {
 
 // Replicas is the number of pods that the cluster needs unless it is stopped. It follows status.replicas, if set.
 func (w Workload) Replicas() int32 {
-	deployed, status := w.Deployed.Replicas(), w.Cluster.Status
-	wanted := cmp.Or(deployed, max(w.Spec.Members, cmp.Or(w.Claims, &Claims{}).Span))
+	deployed, status, claims := w.Deployed.Replicas(), w.Cluster.Status, cmp.Or(w.Claims, &Claims{})
+	wanted := cmp.Or(deployed, max(w.Spec.Members, claims.Span))
 	switch {
 	case status.Replicas != nil:
 		wanted = *status.Replicas
 	case status.Lock != nil:
 		wanted = deployed
 	}
-	if deployed == 0 && w.awaitsClaims(wanted) {
+	if deployed == 0 && (claims.Locked || w.awaitsClaims(wanted)) {
 		return 0
 	}
 	return wanted

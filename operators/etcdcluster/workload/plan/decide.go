@@ -125,8 +125,8 @@ func workloadOf(o Observed) etcdset.Workload {
 			RetryToken: o.RetryToken, AwaitsRestore: awaitsRestore(o), Stop: ec.Status.Hibernated,
 		},
 		Now: o.Now, Cluster: ec, Bootstrapping: o.Bootstrap, HasBudget: o.Budget, Deployed: etcdset.ReadDeployed(o.StatefulSet),
-		Claims: &etcdset.Claims{}, DeletedClaims: o.DeletedClaims, Preflight: etcdset.ReadPreflight(o.Preflight), Refusal: o.Refusal,
-		SavedHistory: o.SavedHistory,
+		Claims: &etcdset.Claims{Locked: o.ClaimLocked}, DeletedClaims: o.DeletedClaims, Refusal: o.Refusal,
+		Preflight: etcdset.ReadPreflight(o.Preflight), SavedHistory: o.SavedHistory,
 	}
 	for _, ordinal := range o.Claims {
 		w.Claims.Add(ordinal, o.ClaimTimes[ordinal])

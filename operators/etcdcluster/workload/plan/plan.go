@@ -50,6 +50,8 @@ type Observed struct {
 	Claims []int32
 	// ClaimTimes has the creation time of each, by ordinal.
 	ClaimTimes [etcdnames.MaxMembers]time.Time
+	// ClaimLocked is true if a restore has left its lock on one of them.
+	ClaimLocked bool
 	// DeletedClaims are the pods whose claim is being deleted. Its data is lost when the pod ends.
 	DeletedClaims []string
 	// Bootstrap and Budget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.
