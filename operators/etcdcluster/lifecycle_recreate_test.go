@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,7 +20,8 @@ import (
 // protectClaims makes the API server refuse or allow the deletion of claims, which is the last step of a restore.
 func (s *subject) protectClaims(protect bool) {
 	meta := metav1.ObjectMeta{Name: "claims"}
-	policy, binding := &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: meta}, &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: meta}
+	policy := &admissionregistrationv1.ValidatingAdmissionPolicy{ObjectMeta: meta}
+	binding := &admissionregistrationv1.ValidatingAdmissionPolicyBinding{ObjectMeta: meta}
 	s.must(yaml.UnmarshalStrict([]byte(`
 matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE]}]}
 validations: [{expression: "false", reason: Forbidden}]`), &policy.Spec))
