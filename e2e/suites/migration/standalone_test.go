@@ -64,7 +64,7 @@ func TestRoutesLastAsLongAsTheSourcesData(t *testing.T) {
 		s.Kubectl("delete", "etcdcluster/old", "--cascade=foreground")
 		newStandalone(s, "old", ", gateway: {}")
 		s.Kubectl("wait", "etcdcluster/old", "--for=jsonpath={.status.gateway.phase}=Ready", "--timeout=2m")
-		status, err := runEtcd(s, "status", "old")
+		status, err := hosted.Metapilot(t.Context(), s, "etcd", "status", "old")
 		if err != nil || strings.Contains(status, "EtcdCluster new, which has the current data") != tc.wantRoute {
 			t.Errorf("after a deletion with %s: %v\n%s", tc.policy, err, status)
 		}
