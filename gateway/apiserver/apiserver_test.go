@@ -91,7 +91,8 @@ func startCluster(t *testing.T) *cluster {
 			i, strings.Repeat("x", 300<<10)))
 	}
 	eventually(t, "the tokens work", func() bool {
-		return f.get(t, f.client(nil), "/api/v1/nodes/", c.token).code == 200 &&
+		_, user := f.gateway.tokens.lookup(request.Status.Token, true)
+		return user != "" && f.get(t, f.client(nil), "/api/v1/nodes/", c.token).code == 200 &&
 			f.get(t, f.client(nil), "/api", bootstrapToken).code == 200 && f.gateway.aggregated.Load() != nil
 	})
 	return c
@@ -216,9 +217,16 @@ func (c *cluster) testRewriting(t *testing.T) {
 	c.mustSend(t, "POST", "/apis/apiregistration.k8s.io/v1/apiservices", `{"metadata":{"name":"v1.example.org"},"spec":{
 		"group":"example.org","version":"v1","groupPriorityMinimum":1,"versionPriority":1,
 		"service":{"namespace":"default","name":"none"}}}`)
-	probe := &Gateway{client: c.gateway.client}
-	probe.loadAggregatedAPIs(t.Context())
-	c.gateway.aggregated.Store(probe.aggregated.Load())
+	if c.rewritten(t, "/apis/example.org/v1/things") {
+		t.Error("a list of an API that was just registered is rewritten")
+	}
+	eventually(t, "the gateway knows both APIServices", func() bool { // It reads them from the watch cache.
+		probe := &Gateway{client: c.gateway.client}
+		probe.loadAggregatedAPIs(t.Context())
+		c.gateway.aggregated.Store(probe.aggregated.Load())
+		return probe.isAggregated(&collection{group: "example.org", version: "v1"}) &&
+			probe.hasWatchCache(&collection{group: "apps", version: "v1"})
+	})
 	for request, want := range map[string]bool{
 		configMaps:                              true,
 		configMaps + "?labelSelector=a&limit=0": true,

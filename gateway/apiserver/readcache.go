@@ -37,14 +37,22 @@ func (g *Gateway) isUncached(c *collection) bool {
 	return c.resource == "events" || slices.Contains(uncached, c.resource) || slices.Contains(uncached, "*")
 }
 
+// hasWatchCache is false for an API that was registered after the APIServices were read, because it may be aggregated.
 func (g *Gateway) hasWatchCache(c *collection) bool {
-	knowsAggregated := g.aggregated.Load() != nil // Until then, only the core group is sure to be served locally.
-	return !g.isUncached(c) && (c.group == "" || knowsAggregated && !g.isAggregated(c))
+	aggregated, known := g.lookUpAPI(c)
+	return !g.isUncached(c) && (c.group == "" || known && !aggregated)
 }
 
 func (g *Gateway) isAggregated(c *collection) bool {
-	aggregated := g.aggregated.Load()
-	return aggregated != nil && (*aggregated)[c.version+"."+c.group]
+	aggregated, _ := g.lookUpAPI(c)
+	return aggregated
+}
+
+func (g *Gateway) lookUpAPI(c *collection) (aggregated, known bool) {
+	if services := g.aggregated.Load(); services != nil {
+		aggregated, known = (*services)[c.version+"."+c.group]
+	}
+	return aggregated, known
 }
 
 // rewriteRule returns the rule to enforce, and counts dry runs. The watch cache ignores the limit of a list with
