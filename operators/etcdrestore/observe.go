@@ -23,6 +23,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
 )
 
@@ -205,6 +206,9 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	m.Pod = agentpod.StateOf(s.pods[i], s.Now)
 	if claim := s.claims[i]; claim != nil && claim.DeletionTimestamp == nil {
 		m.HasClaim, m.RestoredBy = true, claim.Annotations[plan.UIDAnnotation]
+		if saved := etcdset.ReadSavedLock(claim); saved != nil {
+			m.LockedBy = saved.Lock.UID
+		}
 	} else if claim != nil {
 		m.ClaimStuck = s.Now.Sub(claim.DeletionTimestamp.Time) > 2*time.Minute
 	}

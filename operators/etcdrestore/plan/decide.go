@@ -98,7 +98,7 @@ func (d *decision) cleanUp() {
 		d.do(DeleteKMSCheck)
 	}
 	d.do(DeleteSecrets)
-	if d.holdsLock() && !d.status.KeepLock {
+	if !d.status.KeepLock && d.holdOrRegainLock() {
 		d.do(Unlock)
 	}
 	d.do(RemoveFinalizer)
@@ -118,6 +118,16 @@ func (d *decision) hasFinalizer() bool { return slices.Contains(d.Restore.Finali
 
 func (d *decision) holdsLock() bool {
 	return d.Cluster != nil && d.Cluster.Status.Lock != nil && d.Cluster.Status.Lock.UID == d.uid
+}
+
+// holdOrRegainLock also takes a lock that a recreated EtcdCluster has only on its claims so far, so that it can be released.
+func (d *decision) holdOrRegainLock() bool {
+	saved := slices.ContainsFunc(d.Members[:], func(m Member) bool { return m.LockedBy == d.uid })
+	if saved && d.Cluster != nil && d.Cluster.Status.Lock == nil {
+		d.do(Lock)
+		return true
+	}
+	return d.holdsLock()
 }
 
 // identity is the cluster's recorded identity, or the zero value.

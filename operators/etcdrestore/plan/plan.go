@@ -116,6 +116,8 @@ type Member struct {
 	ClaimStuck bool `json:"claimStuck"`
 	// RestoredBy is the UIDAnnotation of the claim.
 	RestoredBy string `json:"restoredBy"`
+	// LockedBy is the UID in the lock that is saved on the claim.
+	LockedBy string `json:"lockedBy"`
 
 	// Revision is zero if the member does not respond.
 	Revision int64 `json:"revision"`

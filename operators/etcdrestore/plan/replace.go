@@ -197,7 +197,7 @@ func (d *decision) handOver() phase.Outcome {
 	if d.ownsPrepare() && !d.Prepare.Terminating {
 		d.do(DeletePrepare)
 	}
-	if !d.holdsLock() {
+	if !d.holdOrRegainLock() {
 		return phase.Proceed()
 	}
 	id := cmp.Or(d.status.Previous.ID, d.status.SourceID, d.Cluster.Namespace+"/"+d.Cluster.Name+"/"+d.uid)

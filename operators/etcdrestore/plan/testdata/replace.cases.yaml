@@ -88,6 +88,18 @@ cases:
 - name: unless the volumes may disagree
   given: {restore: {status: {phase: Failed, keepLock: true}}}
   want: Failed - [DeletePrepare DeleteSecrets RemoveFinalizer]
+- name: a failure releases a lock that a recreated cluster has only on its claim
+  given: {restore: {status: {phase: Failed}}, cluster: {status: {lock: null, identity: null}}, members: [{lockedBy: u1}]}
+  want: Failed - [DeletePrepare DeleteSecrets Lock Unlock RemoveFinalizer]
+- name: but not that of another restore
+  given: {restore: {status: {phase: Failed}}, cluster: {status: {lock: null, identity: null}}, members: [{lockedBy: u2}]}
+  want: Failed - [DeletePrepare DeleteSecrets RemoveFinalizer]
+- name: a deleted restore starts a recreated cluster before it ends
+  given:
+    restore: {metadata: {deletionTimestamp: "2026-01-01T00:00:09Z"}, status: {phase: Starting, clusterID: b2}}
+    cluster: {status: {lock: null, identity: null}}
+    members: [{lockedBy: u1}]
+  want: Starting Reconciling/Starting [DeletePrepare Lock HandOver]
 - name: a recreated tenant is not touched
   given: {names: {Namespace: prod-new}, cluster: {status: {lock: null, identity: null}}}
   want: Failed Stalled/ClusterUnavailable []
