@@ -6,16 +6,19 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 const finalizer = etcdset.DataFinalizer
@@ -53,6 +56,9 @@ func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (re
 		if len(s.objects) > 0 {
 			return reconcile.Result{RequeueAfter: deletionInterval}, r.deleteObjects(ctx, s)
 		}
+		if err := r.deleteRoutes(ctx, s); err != nil {
+			return reconcile.Result{}, err
+		}
 	}
 	return reconcile.Result{}, client.IgnoreNotFound(r.setFinalizer(ctx, ec, false))
 }
@@ -64,6 +70,16 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
 	}
 	_, err := member.DeleteCluster(ctx, r.Client, s.StatefulSet, s.objects)
 	return err
+}
+
+// deleteRoutes deletes the gateway's configuration once the data is gone. Garbage collection may be too late for that.
+func (r *Reconciler) deleteRoutes(ctx context.Context, s *snapshot) error {
+	key := client.ObjectKey{Namespace: s.Cluster.Namespace, Name: tenantplan.EtcdGatewayName(plan.Names(s.Cluster))}
+	routes, err := agentrun.Find[corev1.ConfigMap](ctx, r.Direct, key)
+	if routes == nil || !s.trackOwnership(routes) {
+		return err
+	}
+	return client.IgnoreNotFound(r.Client.Delete(ctx, routes, client.Preconditions{UID: &routes.UID}))
 }
 
 // userOf names the tenant or the cluster whose clients are routed to ec, or "". If there is one, ec may hold its only data.

@@ -94,8 +94,14 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 	c.await(workload.InUseReason, "the gateway of TenantCluster shop")
 	c.expectKeys(1)
 
+	routes := &corev1.ConfigMap{ObjectMeta: c.meta("db-gateway")} // It has no owner, as if garbage collection were late.
+	routes.Labels = map[string]string{v1alpha1.EtcdClusterLabel: name}
+	must(t, c.client.Create(t.Context(), routes))
 	c.remove(tenant)
 	c.awaitGone(target, &corev1.PersistentVolumeClaim{ObjectMeta: c.meta("data-db-0")})
+	if err := c.get(routes); !apierrors.IsNotFound(err) {
+		t.Errorf("a new cluster could adopt the gateway's routes: %v", err)
+	}
 }
 
 // claimGate is an admission webhook that delays the creation of claims in one namespace until open is called.
