@@ -9,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -61,7 +62,8 @@ func wantFirstVolumeReplaced(s *subject) {
 // forgetRestore leaves only the volumes to show that a restore was under way.
 func forgetRestore(s *subject) {
 	s.must(s.client.Delete(s.t.Context(), s.restore("mistake")))
-	s.patch(s.restore("mistake"), `{"metadata": {"finalizers": null}}`)
+	release := client.RawPatch(types.MergePatchType, []byte(`{"metadata": {"finalizers": null}}`))
+	s.must(client.IgnoreNotFound(s.client.Patch(s.t.Context(), s.restore("mistake"), release)))
 	recreateCluster(s)
 }
 

@@ -53,9 +53,12 @@ func testJoin(t *testing.T, f *fixture) {
 	})
 	joining := f.clientFor(t, &clientcmdapi.AuthInfo{Token: token.Value})
 	eventually(t, func() error { return readConfiguration(t.Context(), joining) })
-	if _, err := joining.CoreV1().Nodes().Get(t.Context(), "worker", metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-		t.Errorf("checking for a Node of the same name: %v", err)
-	}
+	eventually(t, func() error {
+		if _, err := joining.CoreV1().Nodes().Get(t.Context(), "worker", metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			return errors.Join(errors.New("want NotFound for a Node of the same name"), err)
+		}
+		return nil
+	})
 	if _, err := joining.CoreV1().Secrets("kube-system").List(t.Context(), metav1.ListOptions{}); !apierrors.IsForbidden(err) {
 		t.Errorf("listing Secrets with a bootstrap token: %v, want Forbidden", err)
 	}
