@@ -146,7 +146,7 @@ type MirrorLearner struct {
 
 // MirrorPromote requests the promotion.
 type MirrorPromote struct {
-	// Force promotes a standby whose copy is incomplete or has failed its consistency check.
+	// Force promotes a standby whose copy is incomplete, has failed its consistency check or is too large for the target.
 	//
 	// +optional
 	Force bool `json:"force,omitempty"`
@@ -171,7 +171,8 @@ const NoCopyReason = "NoCopy"
 
 // Condition types of an EtcdMirror, besides Ready, Reconciling and Stalled.
 const (
-	// PromotableCondition is true if the standby holds a complete copy, however old.
+	// PromotableCondition is true if the standby holds a complete copy, however old, that has no known differences and
+	// fits into the target.
 	PromotableCondition = "Promotable"
 	// ConsistentCondition is the result of the latest check of the current data.
 	ConsistentCondition = "Consistent"

@@ -164,8 +164,8 @@ spec:
                   clients. It cannot be undone once the phase has changed.
                 properties:
                   force:
-                    description: Force promotes a standby whose copy is incomplete
-                      or has failed its consistency check.
+                    description: Force promotes a standby whose copy is incomplete,
+                      has failed its consistency check or is too large for the target.
                     type: boolean
                 type: object
               replicas:
