@@ -61,7 +61,7 @@ func (c *cluster) locked(p Plan) Plan {
 	s := progress(RestoringReason, fmt.Sprintf("%s %s has stopped the members to replace their data", lock.Kind, lock.Name))
 	if c.LockAbandoned {
 		s = stall(RestoreAbandonedReason, fmt.Sprintf("%s %s was deleted or failed while it replaced the data, so the "+
-			"members stay stopped; create a new EtcdRestore", lock.Kind, lock.Name))
+			"members stay stopped; create a new EtcdRestore, from a backup or from a survivor that has the old data", lock.Kind, lock.Name))
 	}
 	p.Status.Replicas = new(int32)
 	c.report(&p, s)

@@ -65,10 +65,13 @@ func (d *decision) mostRecent() (ordinal int32, found bool) {
 func (d *decision) survivorReport() string {
 	member, revision, known := d.status.Member, d.status.Revision, d.knownRevision()
 	report := fmt.Sprintf("the cluster would be rebuilt from %s at revision %d", member, revision)
-	if known > revision {
+	switch {
+	case d.Members[d.ordinal()].LockedBy != "":
+		report += "; an unfinished restore may have replaced this member's data, and only other members are sure to have the old data"
+	case known > revision:
 		report += fmt.Sprintf("; the cluster had reached revision %d, so up to %d known revisions would be lost",
 			known, known-revision)
-	} else {
+	default:
 		report += "; no later revision is known, but writes that only the other members received would be lost"
 	}
 	if d.BackedUpRevision > revision {

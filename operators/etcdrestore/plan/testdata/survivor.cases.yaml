@@ -29,6 +29,10 @@ cases:
   message: >-
     rebuilt from etcd-2 at revision 97; the cluster had reached revision 100, so up to 3 known revisions would be lost;
     the volumes of etcd-0, etcd-1 would be deleted
+- name: the dry run warns of a volume that an abandoned restore has written to
+  given: {members: [{}, {}, {lockedBy: u0}]}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: an unfinished restore may have replaced this member's data
 - name: a more recent backup is mentioned
   given: {backedUpRevision: 110}
   want: Succeeded Ready/DryRunSucceeded []
