@@ -48,6 +48,7 @@ func (r *Reconciler) maintainRouting(ctx context.Context, g *gateway) (etcdgatew
 		ec, t, err := r.resolveBackend(ctx, g, b.Name)
 		if etcdaccess.IsUnresolved(err) {
 			g.backendProblem = cmp.Or(g.backendProblem, "a backend of the gateway: "+err.Error())
+			g.targetMissing = g.targetMissing || routesTo(routing, b.Name)
 			routing.Backends = append(routing.Backends, b)
 			continue
 		}
@@ -71,7 +72,7 @@ func (r *Reconciler) resolveBackend(ctx context.Context, g *gateway, name string
 	key := client.ObjectKey{Namespace: g.Cluster.Namespace, Name: g.clusterName(name)}
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, key)
 	if ec == nil {
-		return nil, etcdaccess.Target{}, cmp.Or(err, fmt.Errorf("EtcdCluster %s is %w: not found", key.Name, etcdaccess.ErrPending))
+		return nil, etcdaccess.Target{}, cmp.Or(err, fmt.Errorf("EtcdCluster %s is %w: not found; create it again", key.Name, etcdaccess.ErrPending))
 	}
 	t, err := etcdaccess.Resolve(ctx, r.Client, ec)
 	return ec, t, err
@@ -101,6 +102,29 @@ func (g *gateway) describeRouting() (backends []v1alpha1.EtcdGatewayBackend, rou
 		routes = append(routes, v1alpha1.EtcdGatewayRoute{Prefix: r.Prefix, Cluster: g.clusterName(r.Backend), MinRevision: r.MinRevision})
 	}
 	return backends, routes
+}
+
+// routesTo includes the route of a switching fence, which replicas may already follow.
+func routesTo(routing etcdgatewayapi.Routing, backend string) bool {
+	return slices.ContainsFunc(routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend == backend }) ||
+		slices.ContainsFunc(routing.Fences, func(f etcdgatewayapi.Fence) bool { return f.Switch && f.Route != nil && f.Route.Backend == backend })
+}
+
+// FindRouteTo names a gateway's ConfigMap that routes clients to ec, or returns "". It may have outlived its EtcdCluster.
+func FindRouteTo(ctx context.Context, cache client.Reader, ec *v1alpha1.EtcdCluster) (string, error) {
+	var list corev1.ConfigMapList
+	err := cache.List(ctx, &list, client.MatchingLabels{agentrun.NameLabel: appName}, client.UnsafeDisableDeepCopy)
+	backend := backendPrefix + ec.Name
+	for _, stored := range list.Items {
+		if cmp.Or(stored.Labels[v1alpha1.FleetLabel], stored.Namespace) != ec.Namespace || !strings.Contains(stored.Data[configKey], backend) {
+			continue
+		}
+		config, _ := etcdgatewayapi.Parse([]byte(stored.Data[configKey])) // An invalid one routes no client.
+		if routesTo(config.Routing, backend) {
+			return "ConfigMap " + stored.Namespace + "/" + stored.Name, nil
+		}
+	}
+	return "", err
 }
 
 // lastReportedRouting rebuilds a lost routing from the status. Otherwise clients would return to data that has moved.

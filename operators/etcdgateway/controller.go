@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -31,6 +33,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
@@ -77,7 +80,12 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b = templatesize.Watch(b, r.Client, func(_ context.Context, cluster client.ObjectKey) []reconcile.Request {
 		return []reconcile.Request{{NamespacedName: cluster}}
 	})
-	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client), Forget: r.writes.Forget})
+	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client), Forget: r.forget})
+}
+
+func (r *Reconciler) forget(key client.ObjectKey) {
+	r.writes.Forget(key)
+	gaugeSet.Forget(key)
 }
 
 var membersChanged = watches.Changes(func(ec *v1alpha1.EtcdCluster) any {
@@ -118,8 +126,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 // find returns nil if the cluster has no gateway, and no remains of one.
 func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*gateway, error) {
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, key)
-	if ec == nil || ec.DeletionTimestamp != nil {
-		r.writes.Forget(key)
+	if ec == nil || etcdset.IsBeingRemoved(ec) || slices.Contains(ec.Finalizers, metav1.FinalizerDeleteDependents) {
+		r.forget(key)
 		return nil, err
 	}
 	g, err := r.observe(ctx, ec, r.Cache)
@@ -137,6 +145,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key client.ObjectKey) (w
 	case g.lostSpec():
 		return 0, r.restoreSpec(ctx, g)
 	case plan.ShouldRemove(g.Observed):
+		gaugeSet.Forget(key)
 		if err := r.remove(ctx, g); err != nil {
 			return 0, fmt.Errorf("removing the gateway: %w", err)
 		}
@@ -146,6 +155,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key client.ObjectKey) (w
 		return 0, err
 	}
 	status, recheck := plan.Status(g.Observed)
+	g.recordMetrics(status)
 	return recheck, r.report(ctx, g.Cluster, status)
 }
 

@@ -74,6 +74,7 @@ func TestController(t *testing.T) {
 	t.Cleanup(running.Wait)
 	t.Run("imported", func(t *testing.T) { testImported(&fixture{Client: c, t: t, reconciler: r}) })
 	t.Run("recreated", func(t *testing.T) { testRecreated(&fixture{Client: c, t: t, reconciler: r}) })
+	t.Run("blocked deletion", func(t *testing.T) { testBlockedDeletion(&fixture{Client: c, t: t, reconciler: r}) })
 	t.Run("tenant", func(t *testing.T) { testTenant(&fixture{Client: c, t: t, reconciler: r}) })
 }
 
@@ -183,6 +184,7 @@ func testImported(f *fixture) {
 		t.Errorf("the Deployment has generation %d after the statuses %+v, %+v and %+v", d.Generation, first, second, third)
 	}
 	f.checkRouting(users)
+	f.checkMissingTarget()
 	f.checkFailingWebhook()
 	f.patch(`spec: {gateway: null}`)
 	f.awaitRemoval(d)

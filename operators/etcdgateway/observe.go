@@ -39,6 +39,7 @@ type gateway struct {
 	// backends are the resolved clusters of config.Routing, by backend name. backendProblem is why one is missing.
 	backends       map[string]etcdaccess.Target
 	backendProblem string
+	targetMissing  bool // clients are routed to a backend that cannot be resolved
 }
 
 func (g *gateway) name() string  { return tenantplan.EtcdGatewayName(g.target.Cluster) }

@@ -65,10 +65,43 @@ func TestRoutesLastAsLongAsTheSourcesData(t *testing.T) {
 		newStandalone(s, "old", ", gateway: {}")
 		s.Kubectl("wait", "etcdcluster/old", "--for=jsonpath={.status.gateway.phase}=Ready", "--timeout=2m")
 		status, err := hosted.Metapilot(t.Context(), s, "etcd", "status", "old")
-		if err != nil || strings.Contains(status, "EtcdCluster new, which has the current data") != tc.wantRoute {
+		if err != nil || strings.Contains(status, "EtcdCluster new, to which the gateway") != tc.wantRoute {
 			t.Errorf("after a deletion with %s: %v\n%s", tc.policy, err, status)
 		}
 	}
+}
+
+func TestLostTargetDoesNotStartEmpty(t *testing.T) {
+	t.Parallel()
+	s := scenario.NewOwn(t)
+	wantStatus := func(cluster, part string) {
+		t.Helper()
+		if status, err := hosted.Metapilot(t.Context(), s, "etcd", "status", cluster); err != nil || !strings.Contains(status, part) {
+			t.Errorf("want %q: %v\n%s", part, err, status)
+		}
+	}
+	await := func(cluster, path, value string) {
+		s.Kubectl("wait", "etcdcluster/"+cluster, "--for=jsonpath={.status."+path+"}="+value, "--timeout=2m")
+	}
+	newStandalone(s, "old", ", gateway: {}")
+	for _, move := range [][2]string{{"old", "middle"}, {"middle", "new"}} {
+		newStandalone(s, move[1], "")
+		mustRunEtcd(s, "migrate", move[0], move[1], "--soak=0s")
+		s.Kubectl("wait", "etcdmigrations", "--all", "--for=condition=Ready", "--timeout=2m")
+		await("old", "gateway.routes[0].cluster", move[1])
+	}
+	wantStatus("middle", "EtcdCluster new, by EtcdMigration")
+	wantStatus("new", "the gateway of EtcdCluster old")
+
+	spec := s.Kubectl("get", "etcdcluster/new", "--output=jsonpath={.spec}")
+	s.Kubectl("delete", "etcdcluster/new", "--cascade=foreground")
+	s.Kubectl("delete", "pvc,secret", "--selector=metapilot.io/etcd-cluster=new")
+	await("old", "gateway.message", "a backend of the gateway: EtcdCluster new is not available: not found; create it again")
+	wantStatus("old", "create it again")
+	s.Apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdCluster, metadata: {name: new}, spec: ` + spec + `}`)
+	await("new", `conditions[?(@.type=="Stalled")].reason`, "CAUnavailable")
+	mustRunEtcd(s, "restore", "new", "--empty", "--yes")
+	await("old", "gateway.phase", "Ready")
 }
 
 // The source is an etcd 3.4 process in a node's network namespace.

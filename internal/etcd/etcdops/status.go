@@ -43,6 +43,10 @@ type Related struct {
 	Backups     []v1alpha1.EtcdBackup
 	Restores    []v1alpha1.EtcdRestore
 	Inspections []v1alpha1.EtcdInspection
+	// RoutedFrom names the EtcdClusters whose gateways send clients to this one.
+	RoutedFrom []string
+	// LastCutover is the EtcdMigration that has most recently moved all data from or to the cluster, or nil.
+	LastCutover *v1alpha1.EtcdMigration
 }
 
 // GetRelated reads the objects that refer to an EtcdCluster. Restores are ordered from the newest.
@@ -55,8 +59,37 @@ func GetRelated(ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster) 
 	slices.SortStableFunc(restores, func(a, b v1alpha1.EtcdRestore) int {
 		return b.CreationTimestamp.Compare(a.CreationTimestamp.Time)
 	})
-	return Related{Backups: backups, Restores: restores, Inspections: inspections},
-		errors.Join(backupsErr, inspectionsErr, restoresErr)
+	routedFrom, routesErr := listRoutedFrom(ctx, c, ec)
+	cutover, cutoverErr := findLastCutover(ctx, c, ec)
+	return Related{Backups: backups, Restores: restores, Inspections: inspections, RoutedFrom: routedFrom, LastCutover: cutover},
+		errors.Join(backupsErr, inspectionsErr, restoresErr, routesErr, cutoverErr)
+}
+
+func listRoutedFrom(ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster) (names []string, _ error) {
+	var list v1alpha1.EtcdClusterList
+	err := c.List(ctx, &list, client.InNamespace(ec.Namespace))
+	for i := range list.Items {
+		if list.Items[i].RoutedTo("") == ec.Name {
+			names = append(names, list.Items[i].Name)
+		}
+	}
+	return names, err
+}
+
+// findLastCutover ignores cutovers from before the EtcdCluster was created, because it may have other data now.
+func findLastCutover(ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster) (last *v1alpha1.EtcdMigration, _ error) {
+	var list v1alpha1.EtcdMigrationList
+	err := c.List(ctx, &list, client.InNamespace(ec.Namespace))
+	since := ec.CreationTimestamp.Time
+	for i := range list.Items {
+		m := &list.Items[i]
+		involved := m.Spec.Resource == "" && (m.Spec.Source.Name == ec.Name || m.Spec.Target.Name == ec.Name)
+		undone := m.Status.RollbackCutover != nil || m.Status.Phase == v1alpha1.MigrationRolledBack
+		if involved && !undone && m.Status.Cutover != nil && m.Status.Cutover.Time.After(since) {
+			last, since = m, m.Status.Cutover.Time.Time
+		}
+	}
+	return last, err
 }
 
 func listBackups(ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster) ([]v1alpha1.EtcdBackup, error) {

@@ -82,16 +82,22 @@ func (r *Reconciler) deleteRoutes(ctx context.Context, s *snapshot) error {
 	return client.IgnoreNotFound(r.Client.Delete(ctx, routes, client.Preconditions{UID: &routes.UID}))
 }
 
-// userOf names the tenant or the cluster whose clients are routed to ec, or "". If there is one, ec may hold its only data.
-func (r *Reconciler) userOf(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
-	var tenants v1alpha1.TenantClusterList // A tenant's gateway keeps serving while its EtcdCluster is recreated.
-	if err := r.Client.List(ctx, &tenants, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-		return "", fmt.Errorf("listing TenantClusters: %w", err)
-	}
+// tenantServedBy names the tenant that was migrated to ec, or returns "".
+func (r *Reconciler) tenantServedBy(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
+	var tenants v1alpha1.TenantClusterList
+	err := r.Client.List(ctx, &tenants, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy)
 	for i := range tenants.Items {
 		if t := &tenants.Items[i]; t.DeletionTimestamp.IsZero() && slices.Contains(etcdcache.TargetsOf(t), ec.Name) {
 			return "TenantCluster " + t.Name, nil
 		}
+	}
+	return "", err
+}
+
+// userOf names the tenant or the cluster whose clients are routed to ec, or "". If there is one, ec may hold its only data.
+func (r *Reconciler) userOf(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
+	if tenant, err := r.tenantServedBy(ctx, ec); tenant != "" || err != nil { // Its gateway outlives its EtcdCluster.
+		return tenant, err
 	}
 	var list v1alpha1.EtcdClusterList
 	if err := r.Client.List(ctx, &list, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {

@@ -83,11 +83,7 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 	c.create(1)
 	deleteTarget(metav1.DeletePropagationForeground) // The StatefulSet is deleted, and has to come back.
 
-	tenant := &v1alpha1.TenantCluster{ObjectMeta: c.meta("shop")}
-	must(t, c.client.Patch(t.Context(), tenant, client.RawPatch(types.ApplyPatchType,
-		[]byte(`{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: shop}, spec: {version: v1.36.3}}`)),
-		client.FieldOwner("test")))
-	must(t, c.client.Status().Patch(t.Context(), tenant, client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "db"}}}`))))
+	tenant := c.createServedTenant()
 	c.await(workload.InUseReason, "the gateway of TenantCluster shop")
 	c.remove(source)
 	must(t, c.patch(`spec: {maintenance: {paused: true}}`)) // The next status is from after the source's deletion.
@@ -102,6 +98,34 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 	if err := c.get(routes); !apierrors.IsNotFound(err) {
 		t.Errorf("a new cluster could adopt the gateway's routes: %v", err)
 	}
+}
+
+func (c *cluster) createServedTenant() *v1alpha1.TenantCluster {
+	t := c.t
+	tenant := &v1alpha1.TenantCluster{ObjectMeta: c.meta("shop")}
+	must(t, c.client.Patch(t.Context(), tenant, client.RawPatch(types.ApplyPatchType,
+		[]byte(`{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: shop}, spec: {version: v1.36.3}}`)),
+		client.FieldOwner("test")))
+	must(t, c.client.Status().Patch(t.Context(), tenant, client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "db"}}}`))))
+	return tenant
+}
+
+func testLostTarget(t *testing.T, c *cluster) {
+	routes := &corev1.ConfigMap{ObjectMeta: c.meta("source-gateway"), Data: map[string]string{"config.json": `{
+		"version": 1, "endpoints": ["https://source:2379"],
+		"routing": {"backends": [{"name": "to-db", "endpoints": ["https://db:2379"]}], "routes": [{"backend": "to-db"}]}}`}}
+	routes.Labels = map[string]string{"app.kubernetes.io/name": "etcd-gateway", v1alpha1.EtcdClusterLabel: "source"}
+	must(t, c.client.Create(t.Context(), routes))
+	etcdtest.Eventually(t, func(ctx context.Context) error { return c.cache.Get(ctx, client.ObjectKeyFromObject(routes), routes) })
+	c.create(1)
+	c.await(plan.CAUnavailableReason, "source-gateway routes clients to it")
+	tenant := c.createServedTenant()
+	c.await(plan.CAUnavailableReason, "TenantCluster shop routes clients to it")
+	if err := c.get(&appsv1.StatefulSet{ObjectMeta: c.meta(name)}); !apierrors.IsNotFound(err) {
+		t.Errorf("the cluster was started: %v", err)
+	}
+	c.remove(routes, tenant)
+	c.await(plan.UpToDateReason, "")
 }
 
 // claimGate is an admission webhook that delays the creation of claims in one namespace until open is called.

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
@@ -107,7 +109,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster) (*sn
 		return s, err
 	}
 	s.readCertificates()
-	return s, errors.Join(r.readPullSecrets(ctx, s), r.findBackup(ctx, s))
+	return s, errors.Join(r.readPullSecrets(ctx, s), r.findEarlierData(ctx, s))
 }
 
 func (r *Reconciler) readPullSecrets(ctx context.Context, s *snapshot) error {
@@ -123,8 +125,8 @@ func (r *Reconciler) readPullSecrets(ctx context.Context, s *snapshot) error {
 	return nil
 }
 
-// findBackup sets s.Backup if the cluster has no certificates but an EtcdBackup holds its data: it must not start empty.
-func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
+// findEarlierData looks for a backup or routed clients of a cluster without certificates, which then must not start empty.
+func (r *Reconciler) findEarlierData(ctx context.Context, s *snapshot) error {
 	if len(s.Certificates) > 0 {
 		return nil
 	}
@@ -137,7 +139,10 @@ func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 			s.Backup = b.Name
 		}
 	}
-	return nil
+	tenant, tenantErr := r.tenantServedBy(ctx, s.Cluster)
+	route, routeErr := etcdgateway.FindRouteTo(ctx, r.Cache, s.Cluster)
+	s.RoutedFrom = cmp.Or(tenant, route)
+	return errors.Join(tenantErr, routeErr)
 }
 
 // observeRollout finds the pods that need a restart: those that are outdated, or cannot be resized in place.

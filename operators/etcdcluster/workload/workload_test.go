@@ -54,6 +54,7 @@ func (c *shiftedClock) Since(t time.Time) time.Duration { return c.Now().Sub(t) 
 
 // suite is an API server with a controller manager and the workload controller.
 type suite struct {
+	cache   client.Reader
 	client  client.Client
 	clock   shiftedClock
 	kubelet *kubelettest.Kubelet
@@ -71,7 +72,7 @@ func startSuite(t *testing.T) *suite {
 	must(t, err)
 	cache, err := etcdcache.New(m, nil)
 	must(t, err)
-	s := &suite{}
+	s := &suite{cache: cache}
 	s.client, err = client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, err)
 	s.kubelet = kubelettest.Start(t, s.client, "")
@@ -212,7 +213,7 @@ func TestWorkload(t *testing.T) {
 			"rollout": testRollout, "deletion": testDeletion, "conflict": testConflict, "validation": testValidation,
 			"target": testDeletionOfATarget, "late claim": testDeletionDuringClaimCreation,
 			"withdrawn restore": testWithdrawnRestore, "broken webhook": testBrokenWebhook,
-			"broken pod webhook": testBrokenPodWebhook,
+			"broken pod webhook": testBrokenPodWebhook, "lost target": testLostTarget,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

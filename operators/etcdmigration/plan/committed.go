@@ -107,6 +107,8 @@ func (d *decision) soak() phase.Outcome {
 	case d.Target.Object == nil:
 		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+d.spec.Target.Name+
 			", which has the data, does not exist; create it again")
+	case d.Now.Before(d.soakEnd()) && outage(d.Target.Object) != "":
+		return phase.Stall(ClusterUnavailableReason, outage(d.Target.Object)+". Before a restore, delete this EtcdMigration")
 	case podsLeft || d.Now.Before(d.soakEnd()):
 		return d.wait("the target has the data; %s. A rollback is possible until %s", d.clientHint(),
 			d.soakEnd().UTC().Format(time.RFC3339))
@@ -128,7 +130,7 @@ func (d *decision) cleanUp() phase.Outcome {
 	resource, task := v1alpha1.DedicatedResource(d.spec.Resource), d.Pods[CleanupRole]
 	switch {
 	case !d.isSplit():
-		return phase.Succeed(MigratedReason, fmt.Sprintf("EtcdCluster %s has the data; %s. %s keeps what it had at "+
+		return phase.Succeed(MigratedReason, fmt.Sprintf("the data was moved to EtcdCluster %s; %s. %s keeps what it had at "+
 			"revision %d", d.spec.Target.Name, d.clientHint(), d.spec.Source.Name, d.status.Cutover.FromRevision))
 	case d.Tenant == nil || !d.Tenant.DedicatedEtcdStatus(resource).Routed || d.isRouted():
 		return d.waitOrStall(d.status.Phase, "waiting for the tenant's API servers to connect to EtcdCluster %s directly; "+

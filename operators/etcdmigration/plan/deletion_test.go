@@ -65,6 +65,14 @@ func TestDeletionEndsASwitchToADeletedTarget(t *testing.T) {
 	}
 }
 
+func TestSoakReportsATargetWithoutData(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationSoaking)
+	w.o.Target.Object.Status.Conditions = []metav1.Condition{{Type: v1alpha1.StalledCondition, Message: "no volumes"}}
+	w.step(false)
+	w.expect("Soaking Stalled/ClusterUnavailable", "no volumes. Before a restore, delete this EtcdMigration")
+}
+
 func TestSoakReportsADeletedTarget(t *testing.T) {
 	w := newWorld(t)
 	w.reach(v1alpha1.MigrationSoaking)

@@ -118,7 +118,7 @@ func TestColdMigrationMovesNoClientToAnUnreadyTarget(t *testing.T) {
 			}
 			w.o.Target.Object, w.o.Backups.Pending = cluster("new", w.o.Target.Object.Spec), agentpod.Problem{}
 			w.finish()
-			w.expect("Succeeded", "new has the data")
+			w.expect("Succeeded", "moved to EtcdCluster new")
 		})
 	}
 }

@@ -169,14 +169,23 @@ func (d *decision) checkServing() phase.Outcome {
 
 // checkUsable stalls for a cluster that will not serve until a user has acted.
 func checkUsable(c *v1alpha1.EtcdCluster) phase.Outcome {
-	switch stalled := apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.StalledCondition); {
+	switch {
 	case c.DeletionTimestamp != nil:
 		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is being deleted; to keep it, set its "+
 			"deletionPolicy to Retain and create it again, or else delete this EtcdMigration")
-	case stalled != nil && !apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ReadyCondition):
-		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is stalled: "+stalled.Message)
+	case outage(c) != "":
+		return phase.Stall(ClusterUnavailableReason, outage(c))
 	}
 	return phase.Proceed()
+}
+
+// outage describes a cluster that does not serve until a user acts, or returns "".
+func outage(c *v1alpha1.EtcdCluster) string {
+	stalled := apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.StalledCondition)
+	if stalled == nil || apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ReadyCondition) {
+		return ""
+	}
+	return "EtcdCluster " + c.Name + " is stalled: " + stalled.Message
 }
 
 func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {

@@ -83,7 +83,7 @@ func clusterRow(ec *v1alpha1.EtcdCluster, withNamespace bool) []string {
 	}
 	return []string{
 		name, etcdops.Mode(ec), formatReady(ec.Status.Conditions), ec.Status.ReadyMembers, ec.Status.Version, ec.Status.Leader,
-		formatSize(size), features["Backup"], features["Inspections"], formatProblems(ec.Status.Conditions),
+		formatSize(size), features["Backup"], features["Inspections"], clusterProblems(ec),
 	}
 }
 
@@ -95,6 +95,15 @@ func formatReady(conditions []metav1.Condition) string {
 		return string(ready.Status)
 	}
 	return "Unknown"
+}
+
+// clusterProblems starts with that of the gateway, which can cut clients off from members that are ready.
+func clusterProblems(ec *v1alpha1.EtcdCluster) string {
+	problems := formatProblems(ec.Status.Conditions)
+	if g := ec.Status.Gateway; g != nil && (g.Phase == v1alpha1.EtcdGatewayPending || g.Phase == v1alpha1.EtcdGatewayDegraded) {
+		return strings.TrimSuffix(fmt.Sprintf("Gateway%s: %s; %s", g.Phase, g.Message, problems), "; ")
+	}
+	return problems
 }
 
 // formatProblems joins the abnormal conditions. Their messages quote each other, so it drops repeated clauses.
@@ -136,7 +145,7 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	s := &ec.Status
 	fields := []render.Field{
 		cli.Field("Cluster", fmt.Sprintf("%s/%s (%s)", ec.Namespace, ec.Name, etcdops.Mode(ec))),
-		cli.Field("Ready", formatReady(s.Conditions)), cli.Field("Problem", formatProblems(s.Conditions)),
+		cli.Field("Ready", formatReady(s.Conditions)), cli.Field("Problem", clusterProblems(ec)),
 		cli.Field("Members", s.ReadyMembers), cli.Field("Namespace", s.Namespace),
 	}
 	if s.Identity != nil {
@@ -145,7 +154,7 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	if s.Lock != nil {
 		fields = append(fields, cli.Field("Stopped by", s.Lock.Kind+" "+s.Lock.Name))
 	}
-	fields = append(fields, migrationFields(ec)...)
+	fields = append(fields, migrationFields(ec, related)...)
 	for _, f := range s.Features {
 		fields = append(fields, cli.Field(f.Name, strings.TrimSuffix(f.State+": "+f.Message, ": ")))
 	}
@@ -159,12 +168,18 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 }
 
 // migrationFields show what is moving the cluster's data, and where it has gone.
-func migrationFields(ec *v1alpha1.EtcdCluster) (fields []render.Field) {
+func migrationFields(ec *v1alpha1.EtcdCluster, related etcdops.Related) (fields []render.Field) {
 	for _, operation := range ec.Status.Operations {
 		fields = append(fields, cli.Field("Used by", operation.Kind+" "+operation.Name))
 	}
 	if target := ec.RoutedTo(""); target != "" {
-		fields = append(fields, cli.Field("Moved to", "EtcdCluster "+target+", which has the current data"))
+		fields = append(fields, cli.Field("Moved to", "EtcdCluster "+target+", to which the gateway sends the clients"))
+	} else if m := related.LastCutover; m != nil && m.Spec.Source.Name == ec.Name && m.Status.Gateway != ec.Name && len(related.RoutedFrom) == 0 {
+		fields = append(fields, cli.Field("Moved to", fmt.Sprintf("EtcdCluster %s, by EtcdMigration %s at revision %d",
+			m.Spec.Target.Name, m.Name, m.Status.Cutover.FromRevision)))
+	}
+	for _, name := range related.RoutedFrom {
+		fields = append(fields, cli.Field("Used by", "the gateway of EtcdCluster "+name))
 	}
 	if tenant := ec.Status.Serves; tenant != "" {
 		fields = append(fields, cli.Field("Serves", "TenantCluster "+tenant))

@@ -86,6 +86,10 @@ func caProblem(o Observed) problem {
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
 				"Secret %s was deleted while the cluster was starting; delete StatefulSet %s to get a new CA",
 				name, o.Cluster.Name)}
+		case !exists && isLostTarget(o):
+			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf("the cluster has no CA and no volumes, and does not start "+
+				"empty, because %s routes clients to it; restore a backup, or accept the loss with metapilot etcd restore %s --empty",
+				o.RoutedFrom, o.Cluster.Name)}
 		case !exists:
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf("Secret %s is missing, and no new CA is created because %s; %s%s",
 				name, dataEvidence(o), remedy, o.Cluster.Name)}

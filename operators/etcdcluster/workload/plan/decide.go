@@ -88,8 +88,15 @@ func dataEvidence(o Observed) string {
 		return "spec.managed.initialData is Restore"
 	case o.Backup != "":
 		return "EtcdBackup " + o.Backup + " holds data of a cluster with this name"
+	case isLostTarget(o):
+		return o.RoutedFrom + " routes clients to it"
 	}
 	return leftovers(o)
+}
+
+// isLostTarget reports whether nothing but a route is left of a migration's target.
+func isLostTarget(o Observed) bool {
+	return o.RoutedFrom != "" && o.Backup == "" && leftovers(o) == ""
 }
 
 // leftovers describes an object left by an earlier cluster, or returns "". CAs marked Uninitialized mean there is none.

@@ -58,6 +58,8 @@ type Observed struct {
 	Bootstrap, Budget bool
 	// Backup is the name of an EtcdBackup that has stored data of a cluster with this name.
 	Backup string
+	// RoutedFrom is the tenant or the gateway's ConfigMap that expects migrated data in a cluster with this name.
+	RoutedFrom string
 	// Members has each member's health and leadership, by name. It takes precedence over Pods.
 	Members map[string]Member
 	// Refusal is why a missing pod is not created, or else why admission would reject the replacement of an outdated one.

@@ -1,0 +1,26 @@
+package etcdgateway
+
+import (
+	"slices"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/gauges"
+)
+
+var gaugeSet gauges.Set
+
+var gatewayAvailable = gaugeSet.Declare("metapilot_etcd_cluster_gateway_available",
+	"1 if the EtcdCluster's gateway has a ready replica and the clusters that it routes to exist, else 0. Absent for tenants.")
+
+// recordMetrics omits tenants, whose own alerts cover the gateway, and clusters that cannot have clients yet.
+func (g *gateway) recordMetrics(status *v1alpha1.EtcdGatewayStatus) {
+	ec, series := g.Cluster, gaugeSet.For(g.Cluster)
+	defer series.Publish()
+	isNew := ec.Status.Identity == nil && !g.Routed
+	if ec.Spec.Tenant == nil && !isNew && !ec.Status.Hibernated && ptr.Deref(ec.Spec.Monitoring, true) {
+		ready := slices.ContainsFunc(status.Replicas, func(r v1alpha1.EtcdGatewayReplica) bool { return r.Ready })
+		series.AddBool(gatewayAvailable, ready && !g.targetMissing)
+	}
+}
