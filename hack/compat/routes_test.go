@@ -23,11 +23,14 @@ const (
   rules: [{name: lists, class: slow, priority: 7, prefixes: [/registry/pods/], operations: [Range], keysScannedAbove: 100}]}`
 )
 
-// createRoutedClusters creates the cluster "source" with a gateway, and the two clusters that the gateway routes to.
-func (c metaCluster) createRoutedClusters() *v1alpha1.EtcdCluster {
+// createTargets must precede the routes, as in a migration, because a cluster that is routed to does not start empty.
+func (c metaCluster) createTargets() {
 	c.runEtcdControllers()
 	c.createEtcdCluster("events", "{"+managedSpec+"}")
 	c.createEtcdCluster("next", "{"+managedSpec+"}")
+}
+
+func (c metaCluster) createSource() *v1alpha1.EtcdCluster {
 	return c.createEtcdCluster("source", "{"+managedSpec+", "+gatewaySpec+"}")
 }
 
@@ -48,7 +51,8 @@ func (c metaCluster) awaitRoutes(ec *v1alpha1.EtcdCluster) *corev1.ConfigMap {
 // recordRoutes stores the ConfigMap of a gateway after a split of the events, and at the commit point of a migration.
 func recordRoutes(t *testing.T, r release) {
 	c := startMetaCluster(t)
-	ec, gateways := c.createRoutedClusters(), &etcdgateway.Reconciler{Client: c, Direct: c, Clock: clock.RealClock{}}
+	c.createTargets()
+	ec, gateways := c.createSource(), &etcdgateway.Reconciler{Client: c, Direct: c, Clock: clock.RealClock{}}
 	etcdtest.Eventually(t, func(ctx context.Context) error {
 		router, err := gateways.Router(ctx, ec)
 		if err != nil {
@@ -72,11 +76,12 @@ func recordRoutes(t *testing.T, r release) {
 	r.writeObject(t, gatewayFile, c.awaitRoutes(ec))
 }
 
-// compareRoutes starts the controllers on the stored ConfigMap, and reports what they or a gateway drop from it.
+// compareRoutes runs the controllers on the stored ConfigMap, and reports what they or a gateway drop from it.
 func compareRoutes(t *testing.T, r release) []string {
 	c, stored := startMetaCluster(t), &corev1.ConfigMap{}
+	c.createTargets()
 	c.create(stored, string(r.read(t, gatewayFile)))
-	current := c.awaitRoutes(c.createRoutedClusters())
+	current := c.awaitRoutes(c.createSource())
 	return append(configBreaks(t, stored.Data["config.json"], current.Data["config.json"]),
 		lost(storedFacts(t, "spec", []byte(stored.Data["spec.json"])), storedFacts(t, "spec", []byte(current.Data["spec.json"])))...)
 }
