@@ -35,6 +35,16 @@ groups:
         It has accepted no writes for 5 minutes, or the operator cannot reach it. Run metapilot -n
         {{ $labels.namespace }} etcd status {{ $labels.name }}.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdnoquorum
+  - alert: MetapilotEtcdGatewayDown
+    expr: metapilot_etcd_cluster_gateway_available == 0
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: The gateway of EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} is down.
+      description: >-
+        Its clients cannot reach etcd. Run metapilot -n {{ $labels.namespace }} etcd status {{ $labels.name }}.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewaydown
   - alert: MetapilotEtcdMembersUnhealthy
     expr: >-
       metapilot_etcd_cluster_members_healthy < metapilot_etcd_cluster_members_desired and on (namespace, name)

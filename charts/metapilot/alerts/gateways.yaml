@@ -12,16 +12,6 @@ groups:
       description: >-
         The last valid rules stay in force. The gateway's log names the error.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotapigatewayrulesinvalid
-  - alert: MetapilotEtcdGatewayDown
-    expr: metapilot_etcd_cluster_gateway_available == 0
-    for: 5m
-    labels:
-      severity: critical
-    annotations:
-      summary: The gateway of EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} is down.
-      description: >-
-        Its clients cannot reach etcd. Run metapilot -n {{ $labels.namespace }} etcd status {{ $labels.name }}.
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewaydown
   - alert: MetapilotEtcdGatewayRulesInvalid
     expr: min by (namespace) (metapilot_etcd_gateway_config_valid) == 0
     for: 15m

@@ -60,6 +60,22 @@ tests:
           It has accepted no writes for 5 minutes, or the operator cannot reach it. Run metapilot -n fleet etcd status
           a.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdnoquorum
+- name: MetapilotEtcdGatewayDown fires only after 5m
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_etcd_cluster_gateway_available{namespace="apps", name="locks"}', values: '0x60'}
+  - {series: 'metapilot_etcd_cluster_gateway_available{namespace="apps", name="healthy"}', values: '1x60'}
+  alert_rule_test:
+  - {alertname: MetapilotEtcdGatewayDown, eval_time: 4m, exp_alerts: []}
+  - alertname: MetapilotEtcdGatewayDown
+    eval_time: 6m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: apps, name: locks}
+      exp_annotations:
+        summary: The gateway of EtcdCluster apps/locks is down.
+        description: >-
+          Its clients cannot reach etcd. Run metapilot -n apps etcd status locks.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewaydown
 - name: MetapilotEtcdMembersUnhealthy
   interval: 1m
   input_series:

@@ -17,22 +17,6 @@ tests:
         description: >-
           The last valid rules stay in force. The gateway's log names the error.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotapigatewayrulesinvalid
-- name: MetapilotEtcdGatewayDown fires only after 5m
-  interval: 1m
-  input_series:
-  - {series: 'metapilot_etcd_cluster_gateway_available{namespace="apps", name="locks"}', values: '0x60'}
-  - {series: 'metapilot_etcd_cluster_gateway_available{namespace="apps", name="healthy"}', values: '1x60'}
-  alert_rule_test:
-  - {alertname: MetapilotEtcdGatewayDown, eval_time: 4m, exp_alerts: []}
-  - alertname: MetapilotEtcdGatewayDown
-    eval_time: 6m
-    exp_alerts:
-    - exp_labels: {severity: critical, namespace: apps, name: locks}
-      exp_annotations:
-        summary: The gateway of EtcdCluster apps/locks is down.
-        description: >-
-          Its clients cannot reach etcd. Run metapilot -n apps etcd status locks.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewaydown
 - name: MetapilotEtcdGatewayRulesInvalid fires only after 15m
   interval: 1m
   input_series:

@@ -2056,6 +2056,17 @@ spec:
       for: 5m
       labels:
         severity: critical
+    - alert: MetapilotEtcdGatewayDown
+      annotations:
+        description: Its clients cannot reach etcd. Run metapilot -n {{ $labels.namespace
+          }} etcd status {{ $labels.name }}.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewaydown
+        summary: The gateway of EtcdCluster {{ $labels.namespace }}/{{ $labels.name
+          }} is down.
+      expr: metapilot_etcd_cluster_gateway_available == 0
+      for: 5m
+      labels:
+        severity: critical
     - alert: MetapilotEtcdMembersUnhealthy
       annotations:
         description: It has quorum, but tolerates fewer failures. Run metapilot -n {{
@@ -2233,17 +2244,6 @@ spec:
       for: 15m
       labels:
         severity: warning
-    - alert: MetapilotEtcdGatewayDown
-      annotations:
-        description: Its clients cannot reach etcd. Run metapilot -n {{ $labels.namespace
-          }} etcd status {{ $labels.name }}.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewaydown
-        summary: The gateway of EtcdCluster {{ $labels.namespace }}/{{ $labels.name
-          }} is down.
-      expr: metapilot_etcd_cluster_gateway_available == 0
-      for: 5m
-      labels:
-        severity: critical
     - alert: MetapilotEtcdGatewayRulesInvalid
       annotations:
         description: The last valid rules stay in force. The gateway's log names the
