@@ -210,9 +210,6 @@ func (t *Ticket) Done(cost *Cost) {
 	if t == nil {
 		return
 	}
-	if t.estimated {
-		t.limiter.costs.record(t.shape, cost, t.first, t.set.minBytes)
-	}
 	if t.entered != nil {
 		t.entered.leave(true)
 	}
@@ -220,6 +217,10 @@ func (t *Ticket) Done(cost *Cost) {
 		if !t.blocks {
 			c.leave(false)
 		}
+	}
+	// This wakes identical requests, which would be queued or rejected if this one still had its slot.
+	if t.estimated {
+		t.limiter.costs.record(t.shape, cost, t.first, t.set.minBytes)
 	}
 }
 
