@@ -47,8 +47,9 @@ type member struct {
 	stop        context.CancelFunc
 	probeResult atomic.Pointer[probeResult]
 	lost        chan struct{} // starts the next probe early
-	// authOff is true while etcd is known to have auth disabled.
-	authOff atomic.Bool
+	// authOffAt is when the last check began, or nil unless it found auth disabled. authEnableAt is when a client last
+	// asked to enable auth.
+	authOffAt, authEnableAt atomic.Pointer[time.Time]
 
 	// Only run uses these.
 	transport             *transport
@@ -86,12 +87,25 @@ func (m *member) probe(ctx context.Context) *probeResult {
 		return &probeResult{err: result.err}
 	}
 	if result.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {
-		request := &pb.RangeRequest{Key: []byte("health"), Serializable: true}
-		err := m.call(ctx, m.transport, "/etcdserverpb.KV/Range", http.Header{anonymousHeader: {"*/*"}}, request, &pb.RangeResponse{})
-		m.authOff.Store(err == nil)
-		m.authChecked = time.Now()
+		m.checkAuth(ctx)
 	}
 	return result
+}
+
+func (m *member) checkAuth(ctx context.Context) {
+	m.authChecked = time.Now()
+	request := &pb.RangeRequest{Key: []byte("health"), Serializable: true}
+	if m.call(ctx, m.transport, "/etcdserverpb.KV/Range", http.Header{anonymousHeader: {"*/*"}}, request, &pb.RangeResponse{}) != nil {
+		m.authOffAt.Store(nil)
+		return
+	}
+	m.authOffAt.Store(new(m.authChecked))
+}
+
+// isAuthOff reports whether etcd is known to have auth disabled. A check soon after AuthEnable may have overtaken it.
+func (m *member) isAuthOff() bool {
+	off, enable := m.authOffAt.Load(), m.authEnableAt.Load()
+	return off != nil && (enable == nil || off.Sub(*enable) > authInterval)
 }
 
 // loadCredentials replaces the transport when the files have changed. The old connections close once they are idle.
@@ -214,7 +228,7 @@ func (m *member) markUnreachable(err error) {
 
 // withoutOwnUser makes etcd ignore the user in the gateway's certificate, unless the client is that same user.
 func (m *member) withoutOwnUser(t *transport, headers http.Header, user string) http.Header {
-	if t.user != "" && t.user != user && !m.authOff.Load() {
+	if t.user != "" && t.user != user && !m.isAuthOff() {
 		headers = headers.Clone()
 		headers.Set(anonymousHeader, "*/*")
 	}

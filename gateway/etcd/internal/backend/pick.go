@@ -68,7 +68,7 @@ func (c *Cluster) order(method string, affinity *Affinity) ([]*member, int) {
 		return members, max(0, slices.IndexFunc(members, (*member).leads))
 	case "/etcdserverpb.Auth/AuthEnable":
 		for _, m := range members {
-			m.authOff.Store(false)
+			m.authEnableAt.Store(new(time.Now()))
 		}
 	}
 	return members, c.preferred(members, affinity)
