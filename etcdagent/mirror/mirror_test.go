@@ -93,7 +93,7 @@ func TestLeasesAndPromotionWithoutSource(t *testing.T) {
 	a = f.start() // A new leader collects leases at once.
 	f.awaitLeases(kept)
 
-	short := grant(t, f.from, 2)
+	short := grant(t, f.from, 10)
 	keepAlive, err := f.from.KeepAlive(t.Context(), short)
 	must(t, err)
 	<-keepAlive

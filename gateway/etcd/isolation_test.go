@@ -86,7 +86,8 @@ func TestWatchesResumeUnderARule(t *testing.T) {
 
 func TestClientReadsItsOwnWrites(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{Members: 3}))
+	// An election would move clients to other members.
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{Members: 3, Flags: []string{"--election-timeout=5000"}}))
 	f.awaitPage("/metrics", `healthy_members{backend="default"} 3`)
 	members := map[uint64]bool{}
 	for range 3 {

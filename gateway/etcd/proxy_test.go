@@ -113,6 +113,7 @@ func TestClientsDoNotGetTheGatewaysUser(t *testing.T) {
 	lease, err := f.Grant(ctx, 600)
 	must(t, err)
 	f.push(`routing: {backends: [{name: other, endpoints: [%q]}], routes: [{prefix: /a, backend: other}]}`, cluster.Endpoints()[0])
+	f.awaitPage("/metrics", `healthy_members{backend="other"} 1`)
 	f.done(f.Put(ctx, "/a", "leased", clientv3.WithLease(lease.ID)))
 	if _, err := f.connect(clientv3.Config{TLS: guest}).Revoke(ctx, lease.ID); err == nil || f.count(f.Client, "/a") != 1 {
 		t.Errorf("a client without permission has revoked the copy of a lease: %v", err)
@@ -287,12 +288,17 @@ func TestKubeAPIServer(t *testing.T) {
 	f.stop()
 	f.start()
 	f.done(core.ConfigMaps("default").Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "after"}}, metav1.CreateOptions{}))
-	f.done(f.Put(ctx, "/other", "")) // Now the watch cache is fresh only after a progress notification.
-	list, err := core.ConfigMaps("default").List(ctx, metav1.ListOptions{})
-	must(t, err)
-	metrics, err := core.RESTClient().Get().AbsPath("/metrics").DoRaw(ctx)
 	fromCache := regexp.MustCompile(`consistent_read_total\{fallback="false",.*resource="configmaps",success="true"`)
-	if must(t, err); len(list.Items) != 1 || !fromCache.Match(metrics) {
-		t.Errorf("got %d ConfigMaps; served from the watch cache: %v", len(list.Items), fromCache.Match(metrics))
-	}
+	etcdtest.Eventually(t, func(context.Context) error { // Lists fall back to etcd until the cache's watch has resumed.
+		f.done(f.Put(f.ctx(), "/other", "")) // Now the watch cache is fresh only after a progress notification.
+		list, err := core.ConfigMaps("default").List(f.ctx(), metav1.ListOptions{})
+		if must(t, err); len(list.Items) != 1 {
+			t.Fatalf("got %d ConfigMaps, want 1", len(list.Items))
+		}
+		metrics, err := core.RESTClient().Get().AbsPath("/metrics").DoRaw(f.ctx())
+		if must(t, err); !fromCache.Match(metrics) {
+			return errors.New("no list was served from the watch cache")
+		}
+		return nil
+	})
 }

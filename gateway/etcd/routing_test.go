@@ -95,6 +95,7 @@ func TestRouteSwitch(t *testing.T) {
 
 	backend, deadline := fmt.Sprintf(`backends: [{name: new, endpoints: [%q]}]`, other.Endpoints()[0]), time.Now().Add(time.Hour)
 	f.push(`routing: {%s, %s}`, backend, fence(deadline, false))
+	f.awaitPage("/metrics", `healthy_members{backend="new"} 1`)
 	queued := f.inBackground(clientv3.OpPut("/pods/queued", "", clientv3.WithLease(lease.ID)))
 	f.awaitPage("/status", `"drained":true,"committed":false,"lifted":false,"inFlight":0,"queued":1}]}`)
 	f.done(f.Get(ctx, "/pods/old"))

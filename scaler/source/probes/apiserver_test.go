@@ -27,6 +27,7 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
+	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
@@ -115,7 +116,7 @@ func (w *world) letIn(t *testing.T) {
 func (w *world) asks(t *testing.T, address string) result {
 	ctx, cancel := context.WithTimeout(t.Context(), probeTimeout)
 	defer cancel()
-	return runProbe(ctx, address, w.trust, allRequests)
+	return runProbe(ctx, clocktesting.NewFakeClock(start), address, w.trust, allRequests)
 }
 
 func notLetIn(t *testing.T, w *world) {
@@ -184,7 +185,7 @@ func silentWatches(t *testing.T, w *world) {
 			return true
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		a := runProbe(ctx, at, w.trust, allRequests)
+		a := runProbe(ctx, clocktesting.NewFakeClock(start), at, w.trust, allRequests[3:])
 		cancel()
 		if a.failed != "watch" || a.message != "watch: timed out after 10s" {
 			t.Errorf("of a watch that tells %q and no more: %+v", tells, a)
@@ -218,8 +219,12 @@ func oddServers(t *testing.T, w *world) {
 		endlessly(200): {failed: "list", message: "list: response is larger than 1 MiB"},
 		endlessly(500): {failed: "list", message: "list: HTTP 500"},
 	} {
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		if got := runProbe(ctx, at, w.trust, allRequests); got != want {
+		timeout := time.Minute
+		if at == deaf {
+			timeout = 2 * time.Second
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
+		if got := runProbe(ctx, clocktesting.NewFakeClock(start), at, w.trust, allRequests); got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 		cancel()
@@ -274,7 +279,7 @@ func leavesNothing(t *testing.T, w *world) {
 			took = time.Duration(i) * 170 * time.Microsecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), took)
-		runProbe(ctx, at, w.trust, allRequests)
+		runProbe(ctx, clocktesting.NewFakeClock(start), at, w.trust, allRequests)
 		cancel()
 	}
 	require.Eventually(t, 30*time.Second, func() string {

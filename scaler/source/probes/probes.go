@@ -166,7 +166,7 @@ func (s *Source) probeResult(ctx context.Context, t *tenant, requests []probeReq
 	if err != nil {
 		return result{unknown: err.Error()}
 	}
-	r := runProbe(bounded, t.address, tlsConfig, requests)
+	r := runProbe(bounded, s.clock, t.address, tlsConfig, requests)
 	if r.failed+r.unknown != "" {
 		t.credentials = credentials{} // They may have been rotated.
 	}

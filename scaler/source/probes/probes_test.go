@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/clock"
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -53,9 +54,8 @@ func withDispatcher(t *testing.T, n int, latency time.Duration, test func(*testi
 			s.mu.Lock()
 			counts[one.key]++
 			s.mu.Unlock()
-			select {
-			case <-ctx.Done():
-			case <-time.After(latency):
+			// Two expired timers in concurrent selects can crash the race detector under synctest.
+			if latency == 0 || sleep.For(ctx, latency) == nil {
 				s.finish(one, time.Now(), result{})
 			}
 		})

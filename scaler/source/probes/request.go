@@ -15,6 +15,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/clock"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -57,7 +58,7 @@ const slowThreshold = time.Second
 const maxBodyBytes = 1 << 20
 
 // runProbe sends the requests in order until one fails, and then closes its connections.
-func runProbe(ctx context.Context, address string, tlsConfig *tls.Config, requests []probeRequest) result {
+func runProbe(ctx context.Context, clk clock.PassiveClock, address string, tlsConfig *tls.Config, requests []probeRequest) result {
 	ctx, closeConnections := context.WithCancel(ctx)
 	defer closeConnections()
 	dialer := &tls.Dialer{Config: tlsConfig}
@@ -77,9 +78,9 @@ func runProbe(ctx context.Context, address string, tlsConfig *tls.Config, reques
 	}
 	var all result
 	for _, r := range requests {
-		start := time.Now()
+		start := clk.Now()
 		err := r.send(ctx, c, "https://"+address)
-		all.slow = all.slow || r.timed && time.Since(start) > slowThreshold
+		all.slow = all.slow || r.timed && clk.Since(start) > slowThreshold
 		if err != nil && ctx.Err() != nil {
 			err = ctx.Err()
 		}

@@ -74,7 +74,7 @@ func (st *stage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		says := cmp.Or(st.instead[q.name], well)
 		if says == "late" {
-			time.Sleep(slowThreshold + 10*time.Millisecond)
+			st.clock.Step(2 * slowThreshold)
 			says = well
 		}
 		status, body, _ := strings.Cut(says, " ")
