@@ -151,11 +151,11 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key client.ObjectKey) (w
 		}
 		return 0, r.report(ctx, g.Cluster, nil)
 	}
+	defer g.recordMetrics()
 	if err := r.act(ctx, g); err != nil {
 		return 0, err
 	}
 	status, recheck := plan.Status(g.Observed)
-	g.recordMetrics(status)
 	return recheck, r.report(ctx, g.Cluster, status)
 }
 

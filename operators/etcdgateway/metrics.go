@@ -3,9 +3,10 @@ package etcdgateway
 import (
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
@@ -15,12 +16,12 @@ var gatewayAvailable = gaugeSet.Declare("metapilot_etcd_cluster_gateway_availabl
 	"1 if the EtcdCluster's gateway has a ready replica and the clusters that it routes to exist, else 0. Absent for tenants.")
 
 // recordMetrics omits tenants, whose own alerts cover the gateway, and clusters that cannot have clients yet.
-func (g *gateway) recordMetrics(status *v1alpha1.EtcdGatewayStatus) {
+func (g *gateway) recordMetrics() {
 	ec, series := g.Cluster, gaugeSet.For(g.Cluster)
 	defer series.Publish()
 	isNew := ec.Status.Identity == nil && !g.Routed
 	if ec.Spec.Tenant == nil && !isNew && !ec.Status.Hibernated && ptr.Deref(ec.Spec.Monitoring, true) {
-		ready := slices.ContainsFunc(status.Replicas, func(r v1alpha1.EtcdGatewayReplica) bool { return r.Ready })
+		ready := slices.ContainsFunc(g.pods, func(p corev1.Pod) bool { return nodefit.IsPodReady(&p) && p.DeletionTimestamp == nil })
 		series.AddBool(gatewayAvailable, ready && !g.targetMissing)
 	}
 }

@@ -12,23 +12,26 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 func (f *fixture) awaitAvailable(want float64) {
 	f.t.Helper()
-	f.eventually(func(context.Context) error {
-		families, err := metrics.Registry.Gather()
-		for _, family := range families {
-			for _, m := range family.GetMetric() {
-				if family.GetName() == "metapilot_etcd_cluster_gateway_available" &&
-					m.GetLabel()[0].GetValue() == f.cluster.Name && m.GetGauge().GetValue() == want {
-					return err
-				}
+	f.eventually(func(context.Context) error { return checkAvailable(f.cluster.Name, want) })
+}
+
+func checkAvailable(cluster string, want float64) error {
+	families, err := metrics.Registry.Gather()
+	for _, family := range families {
+		for _, m := range family.GetMetric() {
+			if family.GetName() == "metapilot_etcd_cluster_gateway_available" &&
+				m.GetLabel()[0].GetValue() == cluster && m.GetGauge().GetValue() == want {
+				return err
 			}
 		}
-		return fmt.Errorf("the metric is not %v", want)
-	})
+	}
+	return fmt.Errorf("the metric is not %v", want)
 }
 
 // checkMissingTarget needs ready replicas, which stay ready without their backend.
@@ -49,6 +52,17 @@ func (f *fixture) checkMissingTarget() {
 	f.awaitAvailable(0)
 	route(etcdgatewayapi.Routing{})
 	f.awaitAvailable(1)
+}
+
+func TestReadyPodIsAvailableWhileTheGatewayCannotBeReconciled(t *testing.T) {
+	ec := &v1alpha1.EtcdCluster{ObjectMeta: named("default", "stuck")}
+	g := &gateway{Observed: plan.Observed{Cluster: ec, Routed: true, Problem: "the routes are of another etcd"}}
+	t.Cleanup(func() { gaugeSet.Forget(client.ObjectKeyFromObject(ec)) })
+	for want, ready := range []corev1.ConditionStatus{corev1.ConditionFalse, corev1.ConditionTrue} {
+		g.pods = []corev1.Pod{{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}}}}
+		g.recordMetrics()
+		must(t, checkAvailable(ec.Name, float64(want)))
+	}
 }
 
 func TestOnlyASwitchingFenceRoutesClients(t *testing.T) {
