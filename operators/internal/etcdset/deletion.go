@@ -25,5 +25,6 @@ const (
 func IsBeingRemoved(ec *v1alpha1.EtcdCluster) bool {
 	workload := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
 	started := workload != nil && workload.Reason == DeletingReason
-	return ec.DeletionTimestamp != nil && (started || !slices.Contains(ec.Finalizers, DataFinalizer))
+	retains := ec.Spec.Managed != nil && ec.Spec.Managed.DeletionPolicy != v1alpha1.DeletionPolicyDelete
+	return ec.DeletionTimestamp != nil && (started || retains || !slices.Contains(ec.Finalizers, DataFinalizer))
 }
