@@ -40,6 +40,8 @@ const (
 	InitialClusterKey = "INITIAL_CLUSTER"
 	// InitialClusterStateKey is read by etcd itself: "new" or "existing".
 	InitialClusterStateKey = "ETCD_INITIAL_CLUSTER_STATE"
+	// ClusterTokenKey is expanded by the kubelet in a standalone cluster's --initial-cluster-token flag.
+	ClusterTokenKey = "CLUSTER_TOKEN"
 )
 
 // Cluster locates the members of a cluster.
@@ -124,7 +126,7 @@ func (c Cluster) InitialCluster(members int32) string {
 	return strings.Join(peers, ",")
 }
 
-// ClusterToken returns the value of --initial-cluster-token. For a tenant's clusters it is also the identity's ID.
+// ClusterToken returns the --initial-cluster-token of a tenant's cluster, which is also the identity's ID.
 func (c Cluster) ClusterToken() string {
 	if c.Name == TenantName {
 		return c.Namespace

@@ -47,7 +47,8 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	if set := new(appsv1.StatefulSet); read(ec.Name, set) {
 		s.StatefulSet, s.statefulSet = set, set
 	}
-	s.Bootstrap = read(names.BootstrapConfigMap(), &corev1.ConfigMap{})
+	var bootstrap corev1.ConfigMap
+	s.Bootstrap = read(names.BootstrapConfigMap(), &bootstrap)
 	s.Budget = read(ec.Name, &policyv1.PodDisruptionBudget{})
 	if pod := new(corev1.Pod); read(names.PreflightPod(), pod) {
 		s.Preflight = pod
@@ -70,6 +71,9 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 			s.secrets[name] = secret
 		}
 	}
+	// A new cluster has new CAs. Like the volumes, they remain if the EtcdCluster is recreated while its members start.
+	peerCA := cmp.Or(s.secrets[names.PeerCASecret()], &corev1.Secret{})
+	s.ClusterToken = cmp.Or(bootstrap.Data[etcdnames.ClusterTokenKey], string(peerCA.UID))
 	return s, errs
 }
 

@@ -46,6 +46,9 @@ type Without struct {
 	// between two compactions, as kube-apiserver requests more when a read waits. A watch can go two intervals without one,
 	// which is still less than the 150 seconds between compactions of preset XL.
 	SlowProgress bool
+	// UniqueToken turns off reading a standalone cluster's token from the bootstrap ConfigMap. etcd derives the cluster ID
+	// from the token, and a name can be reused. A tenant's namespace is unique already.
+	UniqueToken bool
 }
 
 // managed returns the flags that users cannot override.
@@ -64,6 +67,9 @@ func (m Member) managed() map[string]string {
 		"initial-cluster-token":       m.Names.ClusterToken(),
 		// The peer CA signs nothing but members, so a reverse DNS lookup only adds a way to fail.
 		skipSANFlag: "true",
+	}
+	if m.Standalone && !m.Without.UniqueToken {
+		flags["initial-cluster-token"] = "$(" + etcdnames.ClusterTokenKey + ")"
 	}
 	addTLS(flags, "", m.ServerDir)
 	addTLS(flags, "peer-", m.PeerDir)

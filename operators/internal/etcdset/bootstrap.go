@@ -31,6 +31,15 @@ func (c Cluster) EnvFrom() []corev1.EnvFromSource {
 	return sources
 }
 
+func (w Workload) bootstrapConfigMap() *corev1.ConfigMap {
+	names := w.Spec.names()
+	data := map[string]string{etcdnames.InitialClusterKey: names.InitialCluster(w.Replicas()), etcdnames.InitialClusterStateKey: "new"}
+	if w.ClusterToken != "" {
+		data[etcdnames.ClusterTokenKey] = w.ClusterToken
+	}
+	return w.Spec.configMap(names.BootstrapConfigMap(), data)
+}
+
 // ForbidEmptyStart makes a member without data start only while the bootstrap or the join ConfigMap permits it. The
 // templates of the first release had a fixed member list instead.
 func (c Cluster) ForbidEmptyStart(pod *corev1.PodSpec) {

@@ -39,9 +39,7 @@ func Decide(w Workload) (p Plan) {
 	objects := Set{Meta: w.Spec.Meta, Selector: w.Spec.Selector, Deployed: w.Deployed.Spec}
 	service := objects.Service(true, w.Spec.Ports...)
 	p.Apply, p.Bootstrapped = []metav1.Object{service}, w.Initialized()
-	bootstrap := w.Spec.configMap(w.Spec.names().BootstrapConfigMap(), map[string]string{
-		etcdnames.InitialClusterKey: w.Spec.names().InitialCluster(w.Replicas()), etcdnames.InitialClusterStateKey: "new",
-	})
+	bootstrap := w.bootstrapConfigMap()
 	if p.Bootstrapped && w.Bootstrapping { // It may also have come back with a restore of the namespace.
 		p.Remove = append(p.Remove, bootstrap)
 	}

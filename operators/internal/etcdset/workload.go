@@ -33,6 +33,8 @@ type Workload struct {
 	// Bootstrapping and HasBudget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.
 	Bootstrapping, HasBudget bool
 	Deployed                 Deployed
+	// ClusterToken goes into the bootstrap ConfigMap, unless it is empty.
+	ClusterToken string
 	// SavedHistory is the headless Service's copy of the history. It counts only if the StatefulSet is gone and it
 	// matches status.templateHistoryDigest, so that writing a Service is not enough to choose a pod template.
 	SavedHistory History

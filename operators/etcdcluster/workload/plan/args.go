@@ -24,8 +24,10 @@ func versionProblem(o Observed) problem {
 func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 	flags := etcdflags.Member{
 		Names: Names(ec), Version: ec.Spec.Managed.Version, ServerDir: serverDir, PeerDir: peerDir, Standalone: true,
-		Extra:   ec.Spec.Managed.ExtraArgs,
-		Without: etcdflags.Without{HashChecks: r < revisionIntegrity, Merging: r < revisionIdle, SlowProgress: r < revisionIdle},
+		Extra: ec.Spec.Managed.ExtraArgs,
+		Without: etcdflags.Without{
+			HashChecks: r < revisionIntegrity, Merging: r < revisionIdle, SlowProgress: r < revisionIdle, UniqueToken: r < revisionIdle,
+		},
 	}
 	if message := flags.Check(); message != "" {
 		return nil, problem{Reason: InvalidExtraArgsReason, Message: "spec.managed.extraArgs: " + message}

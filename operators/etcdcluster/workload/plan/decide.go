@@ -133,7 +133,7 @@ func workloadOf(o Observed) etcdset.Workload {
 		},
 		Now: o.Now, Cluster: ec, Bootstrapping: o.Bootstrap, HasBudget: o.Budget, Deployed: etcdset.ReadDeployed(o.StatefulSet),
 		Claims: &etcdset.Claims{Locked: o.ClaimLocked}, DeletedClaims: o.DeletedClaims, Refusal: o.Refusal,
-		Preflight: etcdset.ReadPreflight(o.Preflight), SavedHistory: o.SavedHistory,
+		Preflight: etcdset.ReadPreflight(o.Preflight), SavedHistory: o.SavedHistory, ClusterToken: o.ClusterToken,
 	}
 	for _, ordinal := range o.Claims {
 		w.Claims.Add(ordinal, o.ClaimTimes[ordinal])

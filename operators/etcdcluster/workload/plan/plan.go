@@ -56,6 +56,8 @@ type Observed struct {
 	DeletedClaims []string
 	// Bootstrap and Budget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.
 	Bootstrap, Budget bool
+	// ClusterToken is the same for all members of a new cluster, and differs from that of any earlier cluster.
+	ClusterToken string
 	// Backup is the name of an EtcdBackup that has stored data of a cluster with this name.
 	Backup string
 	// RoutedFrom is the tenant or the gateway's ConfigMap that expects migrated data in a cluster with this name.

@@ -27,7 +27,8 @@ const (
 	revisionInitial revision = iota
 	// revisionIntegrity adds auto-compaction, hash checks, and a liveness probe that passes during a defragmentation.
 	revisionIntegrity
-	// revisionIdle makes probes and watch progress notifications less frequent, and mounts the optional ConfigMaps.
+	// revisionIdle makes probes and watch progress notifications less frequent, mounts the optional ConfigMaps, and takes
+	// the cluster token from them.
 	revisionIdle
 
 	latestRevision = revisionIdle
