@@ -116,6 +116,17 @@ func (s *snapshot) newSecret(request plan.Issue) (*corev1.Secret, error) {
 	return secret, err
 }
 
+// adoptCertificates owns the certificates that an orphaning deletion has left, so that they do not outlive the cluster.
+func (r *Reconciler) adoptCertificates(ctx context.Context, s *snapshot) (errs error) {
+	for _, leaf := range plan.Leaves(s.Cluster) {
+		if secret := s.secrets[leaf.Secret]; secret != nil && len(secret.OwnerReferences) == 0 {
+			secret.OwnerReferences = plan.OwnedMeta(s.Cluster, secret.Name).OwnerReferences
+			errs = errors.Join(errs, r.Client.Update(ctx, secret, client.FieldOwner(fieldManager)))
+		}
+	}
+	return errs
+}
+
 func (r *Reconciler) markInitialized(ctx context.Context, ca *corev1.Secret) error {
 	patch := client.MergeFrom(ca.DeepCopy())
 	delete(ca.Annotations, plan.UninitializedAnnotation)

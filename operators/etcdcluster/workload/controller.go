@@ -87,7 +87,7 @@ func (r *Reconciler) issueAndApply(ctx context.Context, s *snapshot, p plan.Plan
 			errs, p.Restart = errors.Join(errs, err), disruption.Step{}
 		}
 	}
-	return errors.Join(errs, r.applyAndRestart(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
+	return errors.Join(errs, r.adoptCertificates(ctx, s), r.applyAndRestart(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
 }
 
 // standaloneCluster returns the EtcdCluster if it has spec.managed, or nil. It bypasses the cache to see status.lock.
