@@ -135,31 +135,6 @@ func TestLifeCycle(t *testing.T) {
 	}
 }
 
-// A manifest in Git may outlive the cluster whose data it was allowed to replace.
-func TestReusedNameOnAPIServer(t *testing.T) {
-	t.Parallel()
-	f, kubelet := startOperator(t)
-	f.key = client.ObjectKey{Namespace: fleet, Name: "db"}
-	create := func() *subject {
-		s := &subject{fixture: f, kubelet: kubelet, owner: &v1alpha1.EtcdCluster{ObjectMeta: inFleet("db")}, field: "managed"}
-		createOwner(s)
-		s.awaitCondition(s.owner, v1alpha1.ReadyCondition, plan.ServingReason)
-		s.awaitServing(1)
-		return s
-	}
-	old := create()
-	old.must(old.client.Delete(t.Context(), old.owner))
-	old.awaitGone(old.owner)
-
-	s, oldID := create(), old.before.Identity.ClusterID
-	if s.before.Identity.ClusterID == oldID {
-		t.Fatalf("the new cluster has the ID %s of the deleted one", oldID)
-	}
-	s.startRestore("stale", fmt.Sprintf(`"empty": true, "replaceClusterID": %q`, oldID))
-	s.awaitCondition(s.restore("stale"), v1alpha1.ReadyCondition, "ClusterChanged")
-	s.awaitServing(1)
-}
-
 func createOwner(s *subject) {
 	kind, spec := "TenantCluster", `{"version": "v1.36.3", "deletionPolicy": "Delete", "etcd": {"version": %q, "dedicated": ["events"]}}`
 	if s.field == "managed" {

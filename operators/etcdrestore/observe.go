@@ -204,6 +204,7 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	}
 	m := &s.Members[i]
 	m.Pod = agentpod.StateOf(s.pods[i], s.Now)
+	m.Empty = s.pods[i] != nil && etcdset.ReadPod(s.pods[i]).Empty
 	if claim := s.claims[i]; claim != nil && claim.DeletionTimestamp == nil {
 		m.HasClaim, m.RestoredBy = true, claim.Annotations[plan.UIDAnnotation]
 		if saved := etcdset.ReadSavedLock(claim); saved != nil {

@@ -15,7 +15,7 @@ import (
 // checkRequest fails a restore that is invalid or unsafe. It is repeated until the lock is taken.
 func (d *decision) checkRequest() phase.Outcome {
 	return phase.First(d.checkCanceled, d.checkCluster, d.checkMigrations, d.checkExclusive, d.checkUnchanged,
-		d.checkQuorum, d.checkConfirmed)
+		d.awaitRetainedData, d.checkQuorum, d.checkConfirmed)
 }
 
 func (d *decision) checkCanceled() phase.Outcome {
@@ -36,10 +36,16 @@ func (d *decision) checkCluster() phase.Outcome {
 	case etcdset.IsBeingRemoved(d.Cluster): // The deletion may wait for a claim that the seed pod holds.
 		return d.failForDeletion()
 	}
-	if d.status.Previous == nil {
+	d.recordPrevious()
+	return d.checkImported()
+}
+
+// recordPrevious stores the identity that the request is for. A recreated EtcdCluster may report the confirmed ID late.
+func (d *decision) recordPrevious() {
+	previous, given := d.status.Previous, d.spec.ReplaceClusterID
+	if previous == nil || previous.ClusterID == "" && given != "" && given == d.identity().ClusterID {
 		d.status.Previous = new(d.identity())
 	}
-	return d.checkImported()
 }
 
 func (d *decision) failForDeletion() phase.Outcome {
@@ -136,57 +142,6 @@ func (d *decision) checkQuorum() phase.Outcome {
 	}
 	return d.fail(ClusterHasQuorumReason, "the cluster has quorum, so recovery from one member could only lose writes; "+
 		"failed members are replaced automatically")
-}
-
-// checkConfirmed keeps a manifest that returns without its status from rolling back a cluster that has data.
-func (d *decision) checkConfirmed() phase.Outcome {
-	current := cmp.Or(d.identity().ClusterID, UnknownClusterID)
-	switch given := d.spec.ReplaceClusterID; {
-	case given == current:
-		return phase.Proceed()
-	case given != "":
-		return d.fail(ClusterChangedReason, "spec.replaceClusterID is %s, but the cluster ID is %s, so this restore may "+
-			"have run before; to discard the current data, create a new EtcdRestore with the current ID", given, current)
-	case !ReplacesData(d.Restore) || !d.needsConfirmation():
-		return phase.Proceed()
-	case !d.hasLeader() && d.settling() && !d.Cluster.Status.Hibernated:
-		return d.wait("spec.replaceClusterID is not set; waiting to see whether the EtcdCluster reports DataLost")
-	}
-	return d.fail(ConfirmationRequiredReason, "the cluster may still have data, which this restore would discard; to "+
-		"confirm, create a new EtcdRestore with spec.replaceClusterID: %q", current)
-}
-
-// needsConfirmation reports whether the request would discard data that may be good.
-func (d *decision) needsConfirmation() bool {
-	return d.spec.Survivor == nil && !d.hasLostData() && !d.awaitsRestore()
-}
-
-func (d *decision) hasLostData() bool {
-	status := d.Cluster.Status
-	if status.DataLoss != nil || d.NoVolumes && status.Identity != nil && !d.hasLeader() {
-		return true
-	}
-	if status.Hibernated && !d.NoVolumes { // Volumes may have been brought back, and no member has read them yet.
-		return false
-	}
-	stalled := apimeta.FindStatusCondition(status.Conditions, v1alpha1.StalledCondition)
-	return stalled != nil && stalled.Reason == v1alpha1.DataLostReason && !d.servesRecordedData()
-}
-
-// servesRecordedData reports whether a member serves the recorded data, in which case DataLost is out of date.
-func (d *decision) servesRecordedData() bool {
-	id := d.identity()
-	return slices.ContainsFunc(d.Members[:], func(m Member) bool {
-		return m.HasLeader && m.ClusterID == id.ClusterID && m.Revision >= id.Revision
-	})
-}
-
-// awaitsRestore reports whether the cluster was created for a restore and has never had data. A missing identity alone
-// does not prove that, because the EtcdCluster may have been recreated next to its volumes.
-func (d *decision) awaitsRestore() bool {
-	hasData := func(m Member) bool { return m.Revision > 0 || m.RestoredBy != "" }
-	return d.InitialData == v1alpha1.InitialDataRestore && d.Cluster.Status.Identity == nil &&
-		!slices.ContainsFunc(d.Members[:], hasData)
 }
 
 // isCorrupt reports whether the members have different data, and only a user can tell which is right.

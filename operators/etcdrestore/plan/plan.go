@@ -112,6 +112,8 @@ type Member struct {
 	NodeDown bool           `json:"nodeDown"`
 	// HasClaim is false if the PersistentVolumeClaim is missing or being deleted.
 	HasClaim bool `json:"hasClaim"`
+	// Empty is true if etcd has refused to start, because the volume has no data.
+	Empty bool `json:"empty"`
 	// ClaimStuck is true if the claim was deleted minutes ago, and is still there.
 	ClaimStuck bool `json:"claimStuck"`
 	// RestoredBy is the UIDAnnotation of the claim.
