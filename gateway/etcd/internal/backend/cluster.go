@@ -146,10 +146,18 @@ func (c *Cluster) Health() (healthy int, problems string) {
 }
 
 // QuotaUsed returns the highest share of the quota, from 0 to 1, that a member has in use, and whether it is known.
-// The given quota is for members that do not report theirs.
+// The given quota is for members that do not report theirs. While no probe succeeds, the last sizes count, because
+// writes are still forwarded.
 func (c *Cluster) QuotaUsed(quota int64) (share float64, known bool) {
-	for _, m := range *c.members.Load() {
-		if s := m.probeResult.Load().status; s != nil {
+	members := *c.members.Load()
+	anyHealthy := slices.ContainsFunc(members, (*member).healthy)
+	for _, m := range members {
+		result := m.probeResult.Load()
+		s := result.status
+		if s == nil && !anyHealthy {
+			s = result.stale
+		}
+		if s != nil {
 			limit := quota
 			if s.DbSizeQuota > 0 {
 				limit = s.DbSizeQuota

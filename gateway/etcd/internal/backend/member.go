@@ -2,6 +2,7 @@ package backend
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,8 @@ type probeResult struct {
 	transport *transport // nil while the member cannot be reached
 	status    *pb.StatusResponse
 	err       error
+	// stale is the last status of a member that can be reached, but whose probes fail, such as under overload.
+	stale *pb.StatusResponse
 }
 
 // member is the connection to one etcd member. Its run goroutine probes the member's health.
@@ -85,6 +88,9 @@ func (m *member) probe(ctx context.Context) *probeResult {
 	result.status, result.err = m.status(ctx)
 	if errors.Is(result.err, ErrNotSent) {
 		return &probeResult{err: result.err}
+	}
+	if last := m.probeResult.Load(); result.err != nil {
+		result.stale = cmp.Or(last.status, last.stale)
 	}
 	if result.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {
 		m.checkAuth(ctx)
