@@ -67,7 +67,7 @@ func checkRetainedDataSurvives(s *subject) {
 	ec.Spec.Managed.InitialData = v1alpha1.InitialDataRestore
 	ec.Spec.Managed.ExtraArgs = []v1alpha1.Arg{{Name: "data-dir", Value: "/x"}} // It is invalid, so that no member starts yet.
 	s.create(&v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta(), Spec: ec.Spec})
-	awaitRestores(s, "is new, but has volumes")
+	awaitRestores(s, "has volumes, but no cluster ID")
 	s.configure(`{"extraArgs": null}`)
 	awaitRestores(s, "has changed from unknown to "+s.before.Identity.ClusterID)
 	s.awaitServing(1)

@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	clusterplan "github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -204,7 +205,9 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	}
 	m := &s.Members[i]
 	m.Pod = agentpod.StateOf(s.pods[i], s.Now)
-	m.Empty = s.pods[i] != nil && etcdset.ReadPod(s.pods[i]).Empty
+	if pod := s.pods[i]; pod != nil {
+		m.Empty, m.Damaged = etcdset.ReadPod(pod).Empty, slices.ContainsFunc(pod.Status.ContainerStatuses, foundDamage)
+	}
 	if claim := s.claims[i]; claim != nil && claim.DeletionTimestamp == nil {
 		m.HasClaim, m.RestoredBy = true, claim.Annotations[plan.UIDAnnotation]
 		if saved := etcdset.ReadSavedLock(claim); saved != nil {
@@ -219,6 +222,12 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	node, err := agentrun.Find[corev1.Node](ctx, r.Direct, client.ObjectKey{Name: m.Pod.Node})
 	m.NodeDown = node == nil || !nodefit.IsReady(node)
 	return err
+}
+
+func foundDamage(status corev1.ContainerStatus) bool {
+	exit := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated)
+	return etcdnames.IsEtcd(status.Name) && !status.Ready && exit != nil &&
+		clusterplan.ClassifyExit(exit.Reason, exit.Message) == clusterplan.DamagedData
 }
 
 // observeSource finds the storage of the backup, and checks what the prepare pod needs.

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -10,44 +11,76 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// awaitRetainedData holds a restore that came with its EtcdCluster, such as from Git, until the members have read their
-// volumes. Its author cannot have seen that they fail to start.
+// confirmation returns the value of spec.replaceClusterID that matches only the data that the cluster has now.
+func (d *decision) confirmation() string {
+	return cmp.Or(d.identity().ClusterID, fmt.Sprintf("%s-%.8s", UnknownClusterID, d.Cluster.UID))
+}
+
+// awaitRetainedData holds a restore that may be an old manifest, such as from Git, until the members have read their
+// volumes. The CLI, whose user has just confirmed, sends UnknownClusterID with a generated name, which cannot be applied.
 func (d *decision) awaitRetainedData() phase.Outcome {
 	settled := d.Cluster.CreationTimestamp.Add(settleTime)
+	cameLater := !d.Restore.CreationTimestamp.Time.Before(settled)
 	switch {
-	case !ReplacesData(d.Restore) || !d.hasUnreadVolumes() || !d.Restore.CreationTimestamp.Time.Before(settled):
+	case !ReplacesData(d.Restore) || !d.hasUnreadVolumes() || d.spec.ReplaceClusterID == d.confirmation():
+		return phase.Proceed()
+	case cameLater && (d.Restore.GenerateName != "" || d.failsOnVolumes()):
 		return phase.Proceed()
 	case d.settling() || d.Now.Before(settled):
-		return d.wait("the EtcdCluster is new, but has volumes; waiting to see whether its members start with data")
+		return d.wait("the EtcdCluster has volumes, but no cluster ID yet; waiting to see whether its members start with data")
 	}
 	return d.fail(ConfirmationRequiredReason, "the volumes may have data, but the members have not served yet (%s). If only CAs "+
-		"are missing, restore them with spec.backup.credentialsOnly. To replace the data, create a new EtcdRestore with "+
-		"spec.replaceClusterID: %q", cmp.Or(d.OwnerProblem, "see their pods"), UnknownClusterID)
+		"are missing, restore them with spec.backup.credentialsOnly. To replace the data, run metapilot etcd restore now, or "+
+		"create a new EtcdRestore with spec.replaceClusterID: %q", cmp.Or(d.OwnerProblem, "see their pods"), d.confirmation())
+}
+
+// failsOnVolumes reports whether etcd has run on every volume, and found no usable data but that of survivors without quorum.
+func (d *decision) failsOnVolumes() bool {
+	var started, failed int
+	for _, m := range d.Members {
+		switch {
+		case m.Revision > 0:
+			started++
+		case m.Empty || m.Damaged:
+			failed++
+		case m.HasClaim:
+			return false
+		}
+	}
+	return started == 0 || d.spec.Survivor != nil && failed >= started
 }
 
 // hasUnreadVolumes reports whether a cluster without an ID may have data.
 func (d *decision) hasUnreadVolumes() bool {
-	abandonedRebuild := d.Cluster.Status.Lock != nil && d.InitialData == v1alpha1.InitialDataRestore
-	return d.identity().ClusterID == "" && !abandonedRebuild && !d.hasLostData() &&
-		slices.ContainsFunc(d.Members[:], func(m Member) bool { return m.HasClaim && !m.Empty })
+	unread := 0
+	for _, m := range d.Members {
+		if m.HasClaim && !m.Empty {
+			unread++
+		}
+	}
+	if d.Cluster.Status.Lock != nil && d.InitialData == v1alpha1.InitialDataRestore {
+		unread-- // An abandoned rebuild leaves the one volume that it was writing.
+	}
+	return unread > 0 && d.identity().ClusterID == "" && !d.hasLostData()
 }
 
 // checkConfirmed keeps a manifest that returns without its status from rolling back a cluster that has data.
 func (d *decision) checkConfirmed() phase.Outcome {
 	current := cmp.Or(d.identity().ClusterID, UnknownClusterID)
 	switch given := d.spec.ReplaceClusterID; {
-	case given == current:
+	case given == current, given == d.confirmation():
 		return phase.Proceed()
 	case given != "":
 		return d.fail(ClusterChangedReason, "spec.replaceClusterID is %s, but the cluster ID is %s, so this restore may "+
-			"have run before; to discard the current data, create a new EtcdRestore with the current ID", given, current)
+			"have run before; to discard the current data, create a new EtcdRestore with spec.replaceClusterID: %q",
+			given, current, d.confirmation())
 	case !ReplacesData(d.Restore) || !d.needsConfirmation():
 		return phase.Proceed()
 	case !d.hasLeader() && d.settling() && !d.Cluster.Status.Hibernated:
 		return d.wait("spec.replaceClusterID is not set; waiting to see whether the EtcdCluster reports DataLost")
 	}
 	return d.fail(ConfirmationRequiredReason, "the cluster may still have data, which this restore would discard; to "+
-		"confirm, create a new EtcdRestore with spec.replaceClusterID: %q", current)
+		"confirm, create a new EtcdRestore with spec.replaceClusterID: %q", d.confirmation())
 }
 
 // needsConfirmation reports whether the request would discard data that may be good.

@@ -69,8 +69,7 @@ func (d *decision) reportDryRun() phase.Outcome {
 		report += fmt.Sprintf("; the cluster had reached revision %d", known)
 	}
 	if d.needsConfirmation() && d.Cluster.Spec.Imported == nil {
-		report += fmt.Sprintf("; the restore needs spec.replaceClusterID: %q",
-			cmp.Or(d.identity().ClusterID, UnknownClusterID))
+		report += fmt.Sprintf("; the restore needs spec.replaceClusterID: %q", d.confirmation())
 	}
 	if d.spec.Backup != nil {
 		report += d.credentialsReport()

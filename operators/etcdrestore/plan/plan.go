@@ -114,6 +114,8 @@ type Member struct {
 	HasClaim bool `json:"hasClaim"`
 	// Empty is true if etcd has refused to start, because the volume has no data.
 	Empty bool `json:"empty"`
+	// Damaged is true if etcd last exited because it cannot use its WAL or database.
+	Damaged bool `json:"damaged"`
 	// ClaimStuck is true if the claim was deleted minutes ago, and is still there.
 	ClaimStuck bool `json:"claimStuck"`
 	// RestoredBy is the UIDAnnotation of the claim.

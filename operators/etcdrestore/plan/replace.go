@@ -224,6 +224,8 @@ func (d *decision) awaitServing() phase.Outcome {
 		return phase.Succeed(RestoredReason, "the data was restored; the EtcdCluster reports when it serves")
 	case stalled != nil:
 		return d.waitOrStall(ClusterUnavailableReason, "the data was restored, but the cluster is stalled: "+stalled.Message)
+	case d.settling(): // Members that are not ready yet are no problem to report.
+		return d.wait("waiting for the restored cluster to serve")
 	}
 	return d.awaitOwner(ClusterUnavailableReason, "waiting for the restored cluster to serve")
 }

@@ -6,7 +6,7 @@ restore:
   spec: {clusterRef: {name: prod}}
   status: {phase: Verifying, startTime: "2026-01-01T00:00:00Z", phaseStartTime: "2026-01-01T00:00:00Z"}
 cluster:
-  metadata: {name: prod, namespace: fleet}
+  metadata: {name: prod, namespace: fleet, uid: 1a2b3c4d-5e6f}
   spec: {tenant: {}}
   status:
     identity: {id: prod-ns, clusterID: a1, revision: 100}

@@ -24,7 +24,7 @@ cases:
 - name: slow members do not let it through
   given: {now: "2026-01-01T00:05:00Z"}
   want: Failed Stalled/ConfirmationRequired []
-  message: '"unknown"'
+  message: '"unknown-1a2b3c4d"'
 - name: the members have data
   given: {restore: {status: {previous: {}}}, cluster: {status: {identity: {clusterID: a1}}}}
   want: Failed Stalled/ClusterChanged []
@@ -35,12 +35,44 @@ cases:
   given: {restore: {spec: {replaceClusterID: a1}, status: {previous: {}}}, cluster: {status: {identity: {id: db, clusterID: a1}}}}
   want: Stopping Reconciling/Stopping []
   status: '"previous":{"id":"db","clusterID":"a1"'
-- name: a later request replaces a cluster that cannot start
-  given: {cluster: {metadata: {creationTimestamp: "2025-12-31T23:55:00Z"}}}
+- name: the value for this EtcdCluster confirms at once
+  given: {restore: {spec: {replaceClusterID: unknown-1a2b3c4d}}}
+  want: Stopping Reconciling/Stopping []
+- name: but not once the members have served
+  given: {restore: {spec: {replaceClusterID: unknown-1a2b3c4d}}, cluster: {status: {identity: {clusterID: a1}}}}
+  want: Failed Stalled/ClusterChanged []
+- name: a manifest that returns later still waits for members that have not run
+  given: {cluster: &older {metadata: {creationTimestamp: "2025-12-31T23:55:00Z"}}}
+  want: Verifying Reconciling/Verifying []
+- name: so does a recovery from one member
+  given:
+    cluster: *older
+    restore: &survivor {spec: {empty: false, replaceClusterID: "", survivor: {}}}
+    members: [{revision: 5}, {hasClaim: true}, {hasClaim: true, damaged: true}]
+  want: Verifying Reconciling/Verifying []
+- name: which goes on when the others fail
+  given: {cluster: *older, restore: *survivor, members: [{revision: 5}, {hasClaim: true, empty: true}, {hasClaim: true, damaged: true}]}
+  want: Stopping Reconciling/Stopping []
+- name: members that are electing a leader have not failed
+  given: {cluster: *older, restore: *survivor, members: [{revision: 5}, {hasClaim: true, revision: 5}, {hasClaim: true, damaged: true}]}
+  want: Verifying Reconciling/Verifying []
+- name: the last good copy is not discarded
+  given: {cluster: *older, members: [{revision: 5}, {hasClaim: true, empty: true}, {hasClaim: true, damaged: true}]}
+  want: Verifying Reconciling/Verifying []
+- name: the CLI replaces a cluster whose members cannot run
+  given: {cluster: *older, restore: {metadata: {generateName: prod-}}}
+  want: Stopping Reconciling/Stopping []
+- name: the value for an earlier EtcdCluster confirms nothing
+  given: {cluster: *older, restore: {spec: {replaceClusterID: unknown-99999999}}, members: [{damaged: true}]}
+  want: Failed Stalled/ClusterChanged []
+  message: '"unknown-1a2b3c4d"'
+- name: a later request replaces a cluster that fails on its volumes
+  given: {cluster: *older, members: [{damaged: true}]}
   want: Stopping Reconciling/Stopping []
 - name: but only with a confirmation
   given:
-    cluster: {metadata: {creationTimestamp: "2025-12-31T23:55:00Z"}}
+    cluster: *older
+    members: [{damaged: true}]
     restore: {spec: {replaceClusterID: ""}}
     initialData: Restore
     now: "2026-01-01T00:05:00Z"
@@ -51,6 +83,13 @@ cases:
 - name: a rebuild that was abandoned can be repeated
   given: {restore: {spec: {replaceClusterID: ""}}, initialData: Restore, cluster: {status: {lock: {kind: EtcdRestore, uid: u0}}}}
   want: Stopping Reconciling/Stopping []
+- name: unless other volumes may still have the old data
+  given:
+    restore: {spec: {replaceClusterID: ""}}
+    initialData: Restore
+    cluster: {status: {lock: {kind: EtcdRestore, uid: u0}}}
+    members: [{}, {hasClaim: true}]
+  want: Verifying Reconciling/Verifying []
 - name: a rebuild uses volumes that are empty
   given: {restore: {spec: {replaceClusterID: ""}}, initialData: Restore, members: [{empty: true}]}
   want: Stopping Reconciling/Stopping []

@@ -159,7 +159,7 @@ cases:
     members: [{revision: 0, hasLeader: false, restoredBy: u0}]
     now: "2026-01-01T00:05:00Z"
   want: Failed Stalled/ConfirmationRequired []
-  message: '"unknown"'
+  message: '"unknown-1a2b3c4d"'
 - name: another restore is running
   given: {others: [{metadata: {name: first, uid: u0}, status: {phase: Starting}}]}
   want: Failed Stalled/OperationInProgress []
