@@ -16,22 +16,32 @@ func (d *decision) confirmation() string {
 	return cmp.Or(d.identity().ClusterID, fmt.Sprintf("%s-%.8s", UnknownClusterID, d.Cluster.UID))
 }
 
-// awaitRetainedData holds a restore that may be an old manifest, such as from Git, until the members have read their
-// volumes. The CLI, whose user has just confirmed, sends UnknownClusterID with a generated name, which cannot be applied.
+// awaitRetainedData holds a restore until the members have read their volumes.
 func (d *decision) awaitRetainedData() phase.Outcome {
-	settled := d.Cluster.CreationTimestamp.Add(settleTime)
-	cameLater := !d.Restore.CreationTimestamp.Time.Before(settled)
 	switch {
-	case !ReplacesData(d.Restore) || !d.hasUnreadVolumes() || d.spec.ReplaceClusterID == d.confirmation():
+	case !ReplacesData(d.Restore) || !d.endangersRetainedData():
 		return phase.Proceed()
-	case cameLater && (d.Restore.GenerateName != "" || d.failsOnVolumes()):
-		return phase.Proceed()
-	case d.settling() || d.Now.Before(settled):
+	case d.settling() || d.Now.Sub(d.Cluster.CreationTimestamp.Time) < settleTime:
 		return d.wait("the EtcdCluster has volumes, but no cluster ID yet; waiting to see whether its members start with data")
 	}
-	return d.fail(ConfirmationRequiredReason, "the volumes may have data, but the members have not served yet (%s). If only CAs "+
-		"are missing, restore them with spec.backup.credentialsOnly. To replace the data, run metapilot etcd restore now, or "+
-		"create a new EtcdRestore with spec.replaceClusterID: %q", cmp.Or(d.OwnerProblem, "see their pods"), d.confirmation())
+	return d.fail(ConfirmationRequiredReason, "%s", d.retainedDataAdvice())
+}
+
+// endangersRetainedData reports whether the request may be an old manifest, such as from Git, and the volumes may be
+// intact. The CLI, whose user has just confirmed, sends UnknownClusterID with a generated name, which cannot be applied.
+func (d *decision) endangersRetainedData() bool {
+	if !d.hasUnreadVolumes() || d.spec.ReplaceClusterID == d.confirmation() {
+		return false
+	}
+	cameWithCluster := d.Restore.CreationTimestamp.Sub(d.Cluster.CreationTimestamp.Time) < settleTime
+	return cameWithCluster || d.Restore.GenerateName == "" && !d.failsOnVolumes()
+}
+
+func (d *decision) retainedDataAdvice() string {
+	return fmt.Sprintf("the volumes may have data, but the members have not served yet (%s). To keep the data, correct "+
+		"that; spec.survivor recovers from one intact volume, and spec.backup.credentialsOnly restores missing CAs. To go "+
+		"ahead anyway, create a new EtcdRestore with spec.replaceClusterID: %q, or use the CLI once the EtcdCluster is "+
+		"two minutes old", cmp.Or(d.OwnerProblem, "see their pods"), d.confirmation())
 }
 
 // failsOnVolumes reports whether etcd has run on every volume, and found no usable data but that of survivors without quorum.

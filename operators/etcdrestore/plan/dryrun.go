@@ -29,6 +29,8 @@ func (d *decision) trySurvivor() phase.Outcome {
 		return d.fail(task.Refusal.Reason, "%s: %s. The cluster was not changed", d.status.Member, task.Refusal.Message)
 	case task.Finished:
 		return d.replaceFinished(task, DeleteSeed)
+	case task.Stale:
+		d.do(DeleteSeed)
 	case task.Problem.Reason != "":
 		return agentpod.Block(task.Problem)
 	case !d.Workload.Exists:
@@ -40,10 +42,13 @@ func (d *decision) trySurvivor() phase.Outcome {
 	return d.wait("recovering a copy of the data of %s", d.status.Member)
 }
 
-// blockerReport names an operation during which the restore would be refused. A backup can still be verified then.
+// blockerReport says why the restore would be refused now. A backup can still be verified then.
 func (d *decision) blockerReport() string {
 	if other := cmp.Or(d.Writer, d.otherRestore()); other != "" {
 		return "; the restore is refused until " + other + " has ended"
+	}
+	if d.endangersRetainedData() {
+		return "; this request would be refused, because " + d.retainedDataAdvice()
 	}
 	return ""
 }

@@ -103,3 +103,7 @@ cases:
   given: {ownerProblem: Secret db-peer-ca is missing, now: "2026-01-01T00:05:00Z"}
   want: Failed Stalled/ConfirmationRequired []
   message: Secret db-peer-ca is missing
+- name: a dry run reports the refusal, and how to keep the data
+  given: {restore: {spec: {dryRun: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: "would be refused, because the volumes may have data, but the members have not served yet (see their pods). To keep"
