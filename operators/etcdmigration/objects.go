@@ -53,10 +53,16 @@ func (r *Reconciler) createPod(ctx context.Context, s *state, role plan.Role) er
 		return err
 	}
 	pod := agentrun.NewPod(r.Config, s.Migration.Spec.MemoryLimit)
-	podspec.Place(cmp.Or(s.source.Placement, s.target.Placement), &pod.PodSpec)
+	podspec.Place(s.placement(), &pod.PodSpec)
 	pod.ImagePullSecrets = refs
 	pod.SetArgs(s.agentArgs(pod, role))
-	return agentrun.Create(ctx, r.Client, &corev1.Pod{ObjectMeta: s.meta(plan.PodName(s.Migration, role), role), Spec: pod.PodSpec})
+	meta := s.meta(plan.PodName(s.Migration, role), role)
+	agentrun.RecordPlacement(&meta, s.placement())
+	return agentrun.Create(ctx, r.Client, &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec})
+}
+
+func (s *state) placement() *v1alpha1.Placement {
+	return cmp.Or(s.source.Placement, s.target.Placement)
 }
 
 // agentArgs returns the agent's arguments for a role, and adds the volumes and ports that they refer to to the pod.

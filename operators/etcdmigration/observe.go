@@ -141,7 +141,7 @@ func problemOf(refusal *agentapi.Refusal) agentpod.Problem {
 }
 
 func (s *state) taskOf(pod *corev1.Pod) plan.Task {
-	task := plan.Task{State: agentpod.StateOf(pod, s.Now)}
+	task := plan.Task{State: agentpod.StateOf(pod, s.Now), Misplaced: agentrun.IsMisplaced(pod, s.placement())}
 	switch result := agentrun.ExitResult(pod); {
 	case result.Refusal == nil && result.Done:
 		task.Result = &plan.Result{Keys: result.Keys, SizeBytes: result.SizeBytes, StoredBytes: result.StoredBytes}

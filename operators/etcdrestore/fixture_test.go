@@ -146,7 +146,8 @@ func (f *fixture) syncMember(ctx context.Context) error {
 		replicas, ready = 0, conditions.IsNot(v1alpha1.ReadyCondition, "Stopped", "")
 	}
 	if *set.Spec.Replicas == replicas && set.Status.ObservedGeneration > 0 {
-		return nil
+		set.Status.ObservedGeneration = set.Generation
+		return f.Status().Update(ctx, set)
 	}
 	conditions.Set(ec, time.Now(), ready)
 	if err := f.Status().Update(ctx, ec); err != nil {

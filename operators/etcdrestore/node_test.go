@@ -106,6 +106,9 @@ func (n *node) stop(keep map[types.UID]bool) {
 func (n *node) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	p, state := n.processes[pod.UID], corev1.ContainerState{}
 	switch {
+	case pod.Spec.NodeSelector["pool"] == "typo":
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse}}
+		return n.client.Status().Update(ctx, pod)
 	case p == nil:
 		return n.start(ctx, pod)
 	case pod.Status.Phase == corev1.PodPending:

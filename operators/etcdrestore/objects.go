@@ -75,6 +75,7 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	}
 	pod.SetArgs(options.Args())
 	meta := s.meta(s.Restore.Namespace, plan.PrepareName(s.Restore), prepareRole)
+	agentrun.RecordPlacement(&meta, s.placement)
 	if options.Revision == 0 && from.Time == nil && !from.CredentialsOnly {
 		meta.Annotations[expectedAnnotation] = strconv.FormatInt(s.reportedRevision, 10)
 	}
@@ -116,6 +117,7 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 	pod.SetArgs(options.Args())
 	meta := s.meta(s.Names.Namespace, s.seedName(), seedRole)
 	meta.Annotations[sourceAnnotation] = s.sourceUID()
+	agentrun.RecordPlacement(&meta, s.workload.Spec.Template.Spec)
 	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}
 }
 

@@ -142,6 +142,13 @@ func TestBackUpAndRestore(t *testing.T) {
 		f.checkRebuild(backup)
 		f.checkSurvivor()
 	})
+	t.Run("placement", func(t *testing.T) {
+		t.Parallel()
+		f := newFixture(t, binary, etcdnames.Cluster{Namespace: fleet, Name: clusterName})
+		f.createNamespace(fleet, map[string]string{})
+		f.create(f.standalone(v1alpha1.InitialDataEmpty))
+		f.checkPlacementIsCorrected(f.startCluster("fleet/prod/first"))
+	})
 }
 
 func (f *fixture) standalone(initial v1alpha1.InitialData) *v1alpha1.EtcdCluster {

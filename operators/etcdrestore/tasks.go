@@ -67,6 +67,7 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.Prepare = s.taskOf(s.preparePod)
+	s.Prepare.Stale = agentrun.IsMisplaced(s.preparePod, s.placement)
 	s.ExpectedRevision, _ = strconv.ParseInt(s.preparePod.Annotations[expectedAnnotation], 10, 64) // It is optional.
 	if !s.prepareServes() {
 		return nil
@@ -122,7 +123,8 @@ func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {
 	}
 	if s.seedPod != nil {
 		s.Seed = s.taskOf(s.seedPod)
-		s.Seed.Stale = s.Seed.Result == nil && s.seedPod.Annotations[sourceAnnotation] != s.sourceUID()
+		s.Seed.Stale = s.Seed.Result == nil && s.seedPod.Annotations[sourceAnnotation] != s.sourceUID() ||
+			s.workload != nil && agentrun.IsMisplaced(s.seedPod, s.workload.Spec.Template.Spec)
 	}
 	return nil
 }

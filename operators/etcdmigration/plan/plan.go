@@ -147,6 +147,8 @@ func Roles() []Role {
 // Task is an agent pod.
 type Task struct {
 	agentpod.State
+	// Misplaced is true if it is unschedulable, and the placement has changed since it was created.
+	Misplaced bool
 	// Refusal is the verdict with which it has exited.
 	Refusal agentpod.Problem
 	// Result is nil until it has exited successfully.

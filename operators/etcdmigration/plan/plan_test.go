@@ -238,6 +238,18 @@ func TestCutoverWaitsForARollout(t *testing.T) {
 	w.reach(v1alpha1.MigrationSucceeded)
 }
 
+func TestMisplacedPodIsReplaced(t *testing.T) {
+	w := newWorld(t)
+	w.runUntil(func() bool { return w.o.Pods[plan.MigrateRole].Exists })
+	w.o.Pods[plan.MigrateRole] = plan.Task{
+		State: agentpod.State{Exists: true, Problem: agentpod.Problem{Reason: v1alpha1.UnschedulableReason}}, Misplaced: true,
+	}
+	deletes := func(a plan.Action) bool { return a.Verb == plan.DeletePod && a.Role == plan.MigrateRole }
+	if actions := plan.Decide(w.o).Actions; !slices.ContainsFunc(actions, deletes) {
+		t.Errorf("got the actions %v", actions)
+	}
+}
+
 func TestDryRunClaimsNothing(t *testing.T) {
 	w := newWorld(t)
 	w.o.Migration.Spec.DryRun = true

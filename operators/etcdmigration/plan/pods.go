@@ -33,7 +33,7 @@ func (d *decision) runPod(role Role) phase.Outcome {
 	switch clusters := d.checkClusters(); {
 	case clusters != phase.Proceed():
 		return clusters
-	case task.Terminating, task.Finished && (problem.Reason == "" || d.Now.Sub(task.Since) >= retryAfter):
+	case task.Terminating, task.Misplaced, task.Finished && (problem.Reason == "" || d.Now.Sub(task.Since) >= retryAfter):
 		d.deletePods(role)
 		return d.wait("replacing pod %s", name)
 	case problem.Reason != "":

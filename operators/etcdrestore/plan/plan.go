@@ -139,7 +139,8 @@ type Task struct {
 	agentpod.State `json:",inline"`
 	// Foreign is true if the pod belongs to another EtcdRestore.
 	Foreign bool `json:"foreign"`
-	// Stale is true for a seed pod without a result whose prepare pod is gone, and for a check pod whose input has changed.
+	// Stale is true for a seed pod without a result whose prepare pod is gone, for a check pod whose input has changed,
+	// and for an unschedulable pod whose placement has changed.
 	Stale bool `json:"stale"`
 	// Refusal is why the agent has rejected its input.
 	Refusal agentpod.Problem `json:"refusal"`

@@ -42,7 +42,7 @@ func (d *decision) awaitAgent() phase.Outcome {
 func (d *decision) runPrepare() phase.Outcome {
 	task, verifying := d.Prepare, d.status.Phase == v1alpha1.RestoreVerifying
 	switch {
-	case task.Terminating || task.Foreign:
+	case task.Terminating || task.Foreign || task.Stale:
 		d.do(DeletePrepare)
 		return d.wait("waiting for the previous prepare pod to terminate")
 	case task.Result != nil:
