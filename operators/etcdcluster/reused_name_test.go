@@ -69,7 +69,7 @@ func checkRetainedDataSurvives(s *subject) {
 	s.create(&v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta(), Spec: ec.Spec})
 	awaitRestores(s, "has volumes, but no cluster ID")
 	s.configure(`{"extraArgs": null}`)
-	awaitRestores(s, "has changed from unknown to "+s.before.Identity.ClusterID)
+	awaitRestores(s, "and has data with the cluster ID "+s.before.Identity.ClusterID)
 	s.awaitServing(1)
 }
 

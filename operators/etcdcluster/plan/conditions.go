@@ -51,7 +51,7 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 func (c *cluster) withWorkload(s step) step {
 	workload := c.workloadProblem()
 	if workload.Stalled && c.available().Reason == NoQuorumReason { // An older problem must not hide an outage.
-		workload.Message = "etcd has no quorum; " + workload.Message
+		workload.Message = c.unavailable().Message + "; " + workload.Message
 	}
 	if !s.isSet() || (workload.Stalled && !s.Stalled && len(s.actions) == 0 && c.Cluster.Status.Lock == nil) {
 		return workload

@@ -180,7 +180,8 @@ func (c *cluster) presumedVoters() []member {
 	}
 	var all []member
 	for i, slot := range c.Workload.Slots[:min(int(c.Workload.Replicas), len(c.Workload.Slots))] {
-		all = append(all, member{Slot: slot, ordinal: int32(i), name: c.Names.PodName(int32(i))})
+		ordinal := int32(i)
+		all = append(all, member{Slot: slot, ordinal: ordinal, name: c.Names.PodName(ordinal), endpoint: c.Names.ClientURL(ordinal)})
 	}
 	return all
 }
@@ -230,10 +231,24 @@ func (c *cluster) unavailable() step {
 		}
 		failures = append(failures, p.Endpoint+": "+p.Error)
 	}
-	if len(failures) == 0 {
-		return progress(UnreachableReason, "no member is running")
+	if c.imported() {
+		return progress(UnreachableReason, "no member responds: "+strings.Join(failures, "; "))
 	}
-	return progress(UnreachableReason, "no member responds: "+strings.Join(failures, "; "))
+	return progress(UnreachableReason, c.whyUnreachable())
+}
+
+// whyUnreachable explains a cluster without a member list, such as one that was recreated next to its volumes. etcd
+// answers no request until it has had a quorum, so a survivor looks like a single member that is still starting.
+func (c *cluster) whyUnreachable() string {
+	voters := c.presumedVoters()
+	if len(voters) == 0 {
+		return "no member is running"
+	}
+	_, causes := c.withCause(voters, c.whyUnhealthy)
+	if lost, _ := c.withCause(voters, c.whyDataGone); 2*len(lost) >= len(voters) {
+		causes += "; if this lasts, continue from the remaining data with an EtcdRestore that has spec.survivor: {}"
+	}
+	return "no member responds: " + causes
 }
 
 // whyDataGone returns the evidence that a member's data no longer exists or cannot be used.

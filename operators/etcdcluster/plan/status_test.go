@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -88,6 +89,40 @@ func TestStalledWorkloadDoesNotHideAnOutage(t *testing.T) {
 		got := apimeta.FindStatusCondition(plan.Decide(o).Conditions, v1alpha1.StalledCondition)
 		if got == nil || strings.Contains(got.Message, "no quorum") != outage || !strings.Contains(got.Message, "correct the flag") {
 			t.Errorf("outage %t: got %+v", outage, got)
+		}
+	}
+}
+
+func TestRecreatedClusterNamesWhyItsMembersDoNotServe(t *testing.T) {
+	w := newWorld(3)
+	waiting, pending := plan.Pod{RunningSince: w.now}, plan.Pod{State: "Unschedulable: no node matches"}
+	damaged, empty := plan.Pod{Fault: plan.DamagedData, Restarts: 2}, plan.Pod{Fault: plan.EmptyVolume}
+	for cause, tc := range map[string]struct {
+		pods     []plan.Pod
+		survivor bool
+	}{
+		"its WAL or database is damaged":        {[]plan.Pod{damaged, damaged, waiting}, true},
+		"its volume is empty":                   {[]plan.Pod{empty, waiting, empty}, true},
+		"its pod is not running: Unschedulable": {[]plan.Pod{pending, pending, pending}, false},
+		"it does not respond: timed out":        {[]plan.Pod{waiting, pending, damaged}, false},
+	} {
+		for _, workload := range []string{plan.ProgressingReason, "StartFailed"} {
+			o := w.observe()
+			o.HadData, o.Cluster.Spec.Managed = true, &v1alpha1.ManagedEtcd{Members: 3}
+			o.Cluster.Status.Conditions = []metav1.Condition{{
+				Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, ObservedGeneration: o.Cluster.Generation, Reason: workload,
+			}}
+			for i, pod := range tc.pods {
+				o.Workload.Slots[i].Pod = &pod
+				if pod == waiting {
+					o.Probes = append(o.Probes, plan.Probe{Endpoint: names.ClientURL(int32(i)), Error: "timed out"})
+				}
+			}
+			all := plan.Decide(o).Conditions
+			got := cmp.Or(apimeta.FindStatusCondition(all, v1alpha1.StalledCondition), apimeta.FindStatusCondition(all, v1alpha1.ReadyCondition))
+			if !strings.Contains(got.Message, names.PodName(0)+": "+cause) || strings.Contains(got.Message, "spec.survivor") != tc.survivor {
+				t.Errorf("%s, %s: got %+v", cause, workload, got)
+			}
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -117,9 +116,8 @@ func (d *decision) checkMigrations() phase.Outcome {
 
 func (d *decision) checkUnchanged() phase.Outcome {
 	if now := d.identity().ClusterID; now != d.status.Previous.ClusterID && ReplacesData(d.Restore) {
-		return d.fail(ClusterChangedReason, "the cluster ID has changed from %s to %s since this restore was requested; "+
-			"create a new EtcdRestore if it is still needed",
-			cmp.Or(d.status.Previous.ClusterID, UnknownClusterID), cmp.Or(now, UnknownClusterID))
+		return d.fail(ClusterChangedReason, "the cluster had %s when this restore was requested, and has %s now; "+
+			"create a new EtcdRestore if it is still needed", describeData(d.status.Previous.ClusterID), describeData(now))
 	}
 	return phase.Proceed()
 }

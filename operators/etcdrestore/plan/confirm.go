@@ -81,9 +81,9 @@ func (d *decision) checkConfirmed() phase.Outcome {
 	case given == current, given == d.confirmation():
 		return phase.Proceed()
 	case given != "":
-		return d.fail(ClusterChangedReason, "spec.replaceClusterID is %s, but the cluster ID is %s, so this restore may "+
+		return d.fail(ClusterChangedReason, "spec.replaceClusterID is %s, but the cluster has %s, so this restore may "+
 			"have run before; to discard the current data, create a new EtcdRestore with spec.replaceClusterID: %q",
-			given, current, d.confirmation())
+			given, describeData(d.identity().ClusterID), d.confirmation())
 	case !ReplacesData(d.Restore) || !d.needsConfirmation():
 		return phase.Proceed()
 	case !d.hasLeader() && d.settling() && !d.Cluster.Status.Hibernated:
@@ -91,6 +91,13 @@ func (d *decision) checkConfirmed() phase.Outcome {
 	}
 	return d.fail(ConfirmationRequiredReason, "the cluster may still have data, which this restore would discard; to "+
 		"confirm, create a new EtcdRestore with spec.replaceClusterID: %q", d.confirmation())
+}
+
+func describeData(clusterID string) string {
+	if clusterID == "" {
+		return "no recorded cluster ID"
+	}
+	return "data with the cluster ID " + clusterID
 }
 
 // needsConfirmation reports whether the request would discard data that may be good.
