@@ -28,25 +28,29 @@ type drainFixture struct {
 	tenant *hosted.Tenant
 }
 
-func TestDrain(t *testing.T) {
+// startOnOneNode creates the fixture on the first of two nodes.
+func startOnOneNode(t *testing.T) (f drainFixture, first, other string) {
 	s := scenario.NewOwn(t)
 	s.AddDiagnostic("nodeoperations.yaml", false, "get", "nodeoperations", drainNamespace, "-o", "yaml")
 	s.AddDiagnostic("budgets.txt", true, "get", "poddisruptionbudgets", "--all-namespaces")
 	// The only DNS pod stays where it is: the test is about tenants.
-	other := s.Kubectl("get", "pods", "--namespace=kube-system", "-l", "k8s-app=kube-dns", "-o", "jsonpath={.items[0].spec.nodeName}")
+	other = s.Kubectl("get", "pods", "--namespace=kube-system", "-l", "k8s-app=kube-dns", "-o", "jsonpath={.items[0].spec.nodeName}")
 	nodes := strings.Fields(s.Kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}"))
 	if len(nodes) != 2 {
 		t.Skipf("the test needs exactly two nodes, and there are %d", len(nodes))
 	}
-	first := nodes[1-slices.Index(nodes, other)]
+	first = nodes[1-slices.Index(nodes, other)]
 	t.Cleanup(func() { cleanUpDrain(s, []string{"uncordon", first, other}) })
-	f := newDrainFixture(s, other)
+	return newDrainFixture(s, other), first, other
+}
 
+func TestDrain(t *testing.T) {
+	f, first, other := startOnOneNode(t)
 	f.withoutLoss("metapilot nodes drain with the operator killed", first, func() { f.drainAndKill(first) })
-	s.Kubectl("uncordon", first)
+	f.Kubectl("uncordon", first)
 	f.followDrains()
 	f.withoutLoss("kubectl drain", other, func() {
-		s.Kubectl("drain", other, "--pod-selector="+drainedPods, "--delete-emptydir-data", "--timeout="+drainTimeout.String())
+		f.Kubectl("drain", other, "--pod-selector="+drainedPods, "--delete-emptydir-data", "--timeout="+drainTimeout.String())
 		f.awaitOperation("follow-" + other)
 	})
 }

@@ -1,0 +1,40 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+)
+
+// The drain waits for a rotation and a rollout, and both restart members whose volumes are local to the cordoned node.
+func TestRestartsOnACordonedNode(t *testing.T) {
+	f, node, _ := startOnOneNode(t)
+	run := func(args ...string) {
+		if out, err := hosted.Metapilot(f.Context(), f.Scenario, args...); err != nil {
+			t.Fatalf("metapilot %v: %v: %s", args, err, out)
+		}
+	}
+	awaitWorkload := func(cluster, message string) {
+		f.Eventually(cluster+" reports "+message, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+			out, err := f.TryKubectl(ctx, "get", "etcdcluster", cluster, `-o=jsonpath={.status.conditions[?(@.type=="WorkloadReady")].message}`)
+			return strings.Contains(out, message), fmt.Sprint(out, " ", err)
+		})
+	}
+	f.Kubectl("cordon", node)
+	run("rotate", "start", "solo", "etcd-peer-ca", "--namespace", f.Namespace)
+	f.Kubectl("patch", "etcdcluster/store", "--type=merge", "-p", `{"spec": {"managed": {"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}}}`)
+	awaitWorkload("store", "Unschedulable")
+	awaitWorkload("solo", "keeping etcd-0")
+	f.tenant.CreateMarker("cordoned")
+
+	run("nodes", "drain", node, "--delete-emptydir-data", "--name=e2e", "--wait=false")
+	run("rotate", "status", "solo", "--wait", "--timeout="+drainTimeout.String(), "--namespace", f.Namespace)
+	f.awaitOperation("e2e")
+	f.tenant.AwaitMarker("cordoned")
+	if got := f.Kubectl("get", "etcdclusters", "-o", "jsonpath={.items[*].status.members[*].node}"); len(strings.Fields(got)) != 4 || strings.Contains(got, node) {
+		t.Errorf("after the drain of %s, the members are on %q", node, got)
+	}
+}
