@@ -44,15 +44,8 @@ func (g *gateway) desiredConfig() etcdgatewayapi.Config {
 
 // endpointsOf returns the members' client URLs, without those of members that a scale-down is going to remove.
 func endpointsOf(t etcdaccess.Target) []string {
-	if t.Imported {
-		return t.Endpoints()
-	}
-	desired := t.ClientURLs(t.Members)
-	staying := slices.DeleteFunc(t.Endpoints(), func(u string) bool { return !slices.Contains(desired, u) })
-	if len(staying) == 0 { // A restore may have seeded only a later ordinal.
-		return t.Endpoints()
-	}
-	return staying
+	stable := t.StableEndpoints()
+	return slices.DeleteFunc(t.Endpoints(), func(u string) bool { return !slices.Contains(stable, u) })
 }
 
 // QuotaBytes returns the quota that a cluster's spec states, or 0. Members before etcd 3.6 do not report theirs.

@@ -89,7 +89,7 @@ func (r *Reconciler) forget(key client.ObjectKey) {
 }
 
 var membersChanged = watches.Changes(func(ec *v1alpha1.EtcdCluster) any {
-	return []any{ec.Status.Endpoints, ec.Status.Hibernated, ec.Status.Namespace, drainapi.Requests(ec)}
+	return []any{ec.Status.Endpoints, ec.Status.ReadyMembers, ec.Status.Hibernated, ec.Status.Namespace, drainapi.Requests(ec)}
 })
 
 func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {

@@ -53,15 +53,18 @@ type Target struct {
 
 	endpoints  []string
 	secretName string
+	// needsLeavers is true if a scale-down is going to remove voters, and none of the others is healthy.
+	needsLeavers bool
 }
 
 // Endpoints returns the client URLs to dial: the listed ones of an imported cluster, and otherwise those of the voting
 // members as last observed, or of the desired members before that.
 func (t Target) Endpoints() []string { return slices.Clone(t.endpoints) }
 
-// StableEndpoints are like Endpoints, but do not change, and so restart no agent, while a member is replaced.
+// StableEndpoints are like Endpoints, but do not change, and so restart no agent, while a member is replaced. They
+// leave out the members that a scale-down is going to remove, unless no other member serves.
 func (t Target) StableEndpoints() []string {
-	if t.Imported {
+	if t.Imported || t.needsLeavers {
 		return t.Endpoints()
 	}
 	return t.ClientURLs(t.Members)
@@ -94,7 +97,7 @@ func resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster
 			Cluster: own, Members: drainapi.Members(ec, m.Members), Storage: m.Storage, InitialData: m.InitialData,
 			ExtraArgs: m.ExtraArgs, Placement: m.Placement,
 		}
-		return t.withMembers(ec.Status.Endpoints), nil
+		return t.withMembers(ec.Status), nil
 	case spec.Tenant != nil:
 		return resolveTenant(ctx, reader, ec)
 	}
@@ -102,14 +105,19 @@ func resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster
 }
 
 // withMembers sets the endpoints of a cluster that Metapilot runs. It ignores voters that are not its own member URLs.
-func (t Target) withMembers(voters []string) Target {
+func (t Target) withMembers(status v1alpha1.EtcdClusterStatus) Target {
 	t.Writable, t.secretName = true, t.ClientCASecret()
 	t.endpoints = slices.DeleteFunc(t.ClientURLs(etcdnames.MaxMembers), func(u string) bool {
-		return !slices.Contains(voters, u)
+		return !slices.Contains(status.Endpoints, u)
 	})
 	if len(t.endpoints) == 0 {
 		t.endpoints = t.ClientURLs(t.Members)
 	}
+	staying := t.ClientURLs(t.Members)
+	t.needsLeavers = slices.ContainsFunc(t.endpoints, func(u string) bool { return !slices.Contains(staying, u) }) &&
+		!slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool {
+			return m.Healthy && slices.Contains(staying, m.Endpoint) && slices.Contains(t.endpoints, m.Endpoint)
+		})
 	return t
 }
 
@@ -161,7 +169,7 @@ func resolveTenant(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdC
 		Members: drainapi.Members(ec, tc.Spec.Etcd.Members), Storage: tc.Spec.Etcd.Storage,
 		InitialData: tc.Spec.InitialData, ExtraArgs: tc.Spec.Etcd.ExtraArgs, Tenant: tc, Placement: tc.Spec.Placement,
 	}
-	return t.withMembers(ec.Status.Endpoints), nil
+	return t.withMembers(ec.Status), nil
 }
 
 func get(ctx context.Context, reader client.Reader, kind string, key client.ObjectKey, into client.Object) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -165,5 +166,20 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	w.o.Tenant.Spec.Etcd.ExtraArgs = nil
 	if p := w.step(); !tenant.IsTrue(p.Status.Conditions, v1alpha1.ReadyCondition) || p.Restart != nil {
 		t.Errorf("after the flag is removed\n%s", describe(p))
+	}
+}
+
+func TestAPIServersKeepTheirMembersUntilOneThatStaysIsReady(t *testing.T) {
+	w := servingWorld(3)
+	w.setMembers(3, 3)
+	api := w.o.Deployments[APIServer]
+	api.EtcdServers = 3
+	w.o.Deployments[APIServer], w.o.Tenant.Spec.Etcd.Members = api, 1
+	for ready, want := range map[bool]int{false: 3, true: 1} {
+		w.o.Pods[0].Ready = ready
+		w.syncEtcdPods()
+		if got := datastore.ServerFlags([]datastore.Etcd{etcdOf(w.o, "")})["etcd-servers"]; len(strings.Split(got, ",")) != want {
+			t.Errorf("etcd-0 is ready: %t; got %s", ready, got)
+		}
 	}
 }

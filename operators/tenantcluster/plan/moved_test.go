@@ -78,3 +78,17 @@ func TestMigratedTenantReportsOnTheEtcdThatServesIt(t *testing.T) {
 		})
 	}
 }
+
+func TestALearnerOfTheTargetDoesNotKeepAPIServersFromStarting(t *testing.T) {
+	w := servingWorld(1)
+	target := w.migrate()
+	w.o.EtcdCluster.Status.Bootstrapped = true
+	target.Status.Members = []v1alpha1.EtcdMember{{Role: "Leader", Healthy: true}, {Role: "Learner"}}
+	if !etcdOf(w.o, "").AdmitsClients() {
+		t.Error("API servers wait, although the target serves")
+	}
+	target.Status.Conditions[0].Status = metav1.ConditionFalse
+	if etcdOf(w.o, "").AdmitsClients() {
+		t.Error("API servers start, although the target has no quorum")
+	}
+}

@@ -57,11 +57,12 @@ func ServerFlags(all []Etcd) config.Flags {
 	return f
 }
 
-// servers returns how many members the API servers should connect to. API servers drop a member before it is removed.
-// They get all new members in one rollout, once those are ready.
+// servers returns how many members the API servers should connect to. API servers drop a member before it is removed,
+// unless only such members serve. They get all new members in one rollout, once those are ready.
 func (e Etcd) servers() int32 {
 	wanted, deployed := drainapi.Members(e.Cluster, e.Tenant.Spec.Etcd.Members), e.membersInTemplate()
-	if deployed > 0 && wanted > deployed && len(e.Unready(wanted)) > 0 {
+	unready := int32(len(e.Unready(wanted)))
+	if deployed > 0 && wanted > deployed && unready > 0 || wanted < min(deployed, e.Replicas()) && unready == wanted {
 		return deployed
 	}
 	return wanted

@@ -52,8 +52,7 @@ func (e Etcd) AdmitsClients() bool {
 func (e Etcd) hasQuorum() bool {
 	if e.MovedTo() != "" {
 		target := e.ServingStatus()
-		healthy := slices.DeleteFunc(slices.Clone(target.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })
-		return !target.Hibernated && len(healthy) > len(target.Members)/2
+		return !target.Hibernated && tenant.IsTrue(target.Conditions, v1alpha1.AvailableCondition)
 	}
 	serving := slices.DeleteFunc(slices.Clone(e.Pods), func(p podstate.Pod) bool { return !p.Ready && !e.isHealthy(p.Name) })
 	return int32(len(serving)) >= e.Quorum()
