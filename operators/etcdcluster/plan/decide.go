@@ -91,7 +91,9 @@ func (c *cluster) nextChange() step {
 func (c *cluster) chooseMostUrgentStep() step {
 	checks := []func() step{c.corruption, c.noSpace, c.defragmentation}
 	if !c.imported() {
-		checks = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
+		checks = []func() step{
+			c.lastCopyAtRisk, c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation,
+		}
 	}
 	// The first check with actions wins. One that only waits must not block a later one, which may resolve it.
 	var toReport step

@@ -30,8 +30,8 @@ func (c *cluster) membership() step {
 	if len(c.alarms(CorruptAlarm)) > 0 { // A new member might copy corrupt data, and then outvote the good copy.
 		return c.removeLost()
 	}
-	return firstOf(c.removeLost, c.advanceLearner, c.addLearner, c.removeExcess, c.evacuate, c.restartForDiagnosis,
-		c.fullVolumes, c.requestedMove)
+	return firstOf(c.removeLost, c.freeCapacity, c.advanceLearner, c.addLearner, c.removeExcess, c.evacuate,
+		c.restartForDiagnosis, c.fullVolumes, c.requestedMove)
 }
 
 func (c *cluster) removeLost() step {
@@ -138,7 +138,7 @@ func (c *cluster) joinReason() string {
 
 // removeExcess removes one voter whose ordinal is not desired: an unhealthy one if there is one, or else the highest.
 func (c *cluster) removeExcess() step {
-	excess := c.filter(func(m member) bool { return m.ordinal >= c.Desired })
+	excess := c.filter(func(m member) bool { return !m.Learner && m.ordinal >= c.Desired })
 	if _, atRisk := c.find(isLosingVolume); atRisk || len(excess) == 0 { // evacuate handles a deleted volume first.
 		return step{}
 	}
@@ -156,6 +156,17 @@ func (c *cluster) removeExcess() step {
 	return progress(v1alpha1.ScalingDownReason, "removing "+m.name, c.remove(m, others))
 }
 
+// freeCapacity lets a scale-down go ahead of a join while three voters remain, because the learner may need the capacity.
+func (c *cluster) freeCapacity() step {
+	if len(c.healthyVoters()) <= 3 {
+		return step{}
+	}
+	if s := c.removeExcess(); len(s.actions) > 0 {
+		return s
+	}
+	return step{}
+}
+
 func (c *cluster) awaitsClients() bool {
 	reconciling := c.storedCondition(v1alpha1.ReconcilingCondition)
 	return c.MembersInUse > c.Desired && (reconciling.Status == "" || !c.hasElapsed(reconciling.LastTransitionTime.Time, clientGrace))
@@ -167,14 +178,24 @@ func isLosingVolume(m member) bool { return m.Claim != nil && (m.Claim.Terminati
 // evacuate replaces a member that still runs on a deleted volume, while the others can supply its data.
 func (c *cluster) evacuate() step {
 	m, found := c.find(isLosingVolume)
-	if !found || len(c.healthyVoters()) < len(c.members) {
+	if !found || len(c.members) == 1 || len(c.healthyVoters()) < len(c.members) {
 		return step{}
 	}
-	if len(c.members) == 1 {
-		return stall(v1alpha1.VolumeDeletedReason, fmt.Sprintf("the volume of %s is being deleted, and its data will be "+
-			"lost when the pod ends; raise %s to 3 now, so that the data is copied", m.name, c.specField("members")))
-	}
 	return c.replace(m, "its volume is being deleted")
+}
+
+// lastCopyAtRisk reports an only voter that runs on a deleted volume, until a second member has its data.
+func (c *cluster) lastCopyAtRisk() step {
+	voters := c.voters()
+	if len(voters) != 1 || !isLosingVolume(voters[0]) {
+		return step{}
+	}
+	remedy := fmt.Sprintf("raise %s to 3 now, so that the data is copied", c.specField("members"))
+	if c.Desired > 1 {
+		remedy = "keep the pod until a second member has joined, which MembersHealthy reports"
+	}
+	return stall(v1alpha1.VolumeDeletedReason, fmt.Sprintf(
+		"the volume of %s is being deleted, and its data will be lost when the pod ends; %s", voters[0].name, remedy))
 }
 
 // restartForDiagnosis recreates a crashing pod that predates the join ConfigMap. It may report no termination message,
