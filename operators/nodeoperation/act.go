@@ -3,9 +3,11 @@ package nodeoperation
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -75,6 +77,13 @@ func (r *Reconciler) actionsOf(p plan.Plan) (actions []action) {
 	for _, c := range p.EtcdClusters {
 		actions = append(actions,
 			r.patch("AnnotateEtcdCluster", c.Object, map[string]any{"metadata": annotationPatch(c.Object, c.Annotations)}))
+	}
+	for _, pod := range p.Readmissions {
+		cordon := corev1.Toleration{Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule}
+		actions = append(actions, r.patch("Readmit", pod, map[string]any{
+			"metadata": annotationPatch(pod, map[string]string{drainapi.ReadmittedAnnotation: "true"}),
+			"spec":     map[string]any{"tolerations": append(slices.Clone(pod.Spec.Tolerations), cordon)},
+		}))
 	}
 	for _, pod := range p.Evictions {
 		actions = append(actions, action{"Evict", pod, func(ctx context.Context) error {

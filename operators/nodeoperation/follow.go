@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,14 +15,12 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/nodecache"
 )
 
 // followerLabel marks the operations that the Follower has created, and may delete.
 const followerLabel = "metapilot.io/follows-drain"
-
-// drainTaints are set on a node that is about to be emptied: by cluster-autoscaler, and by Karpenter since and before 1.0.
-var drainTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
 
 // Follower keeps a NodeOperation in mode Follow for each node that another tool is emptying. It reconciles nodes.
 type Follower struct {
@@ -72,8 +69,7 @@ func (f *Follower) Reconcile(ctx context.Context, request reconcile.Request) (re
 
 // isBeingEmptied reports whether another tool has cordoned or tainted a node. A plain kubectl cordon counts too.
 func isBeingEmptied(node *corev1.Node) bool {
-	return (node.Spec.Unschedulable && node.Annotations[drainapi.CordonAnnotation] == "") ||
-		slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) })
+	return (node.Spec.Unschedulable && node.Annotations[drainapi.CordonAnnotation] == "") || nodefit.HasDrainTaint(node)
 }
 
 func followerName(node string) string {

@@ -24,14 +24,14 @@ func TestRestartsOnACordonedNode(t *testing.T) {
 		})
 	}
 	f.Kubectl("cordon", node)
-	run("rotate", "start", "solo", "etcd-peer-ca", "--namespace", f.Namespace)
+	run("rotate", "start", "solo", "etcd-peer-ca")
 	f.Kubectl("patch", "etcdcluster/store", "--type=merge", "-p", `{"spec": {"managed": {"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}}}`)
 	awaitWorkload("store", "Unschedulable")
 	awaitWorkload("solo", "keeping etcd-0")
 	f.tenant.CreateMarker("cordoned")
 
 	run("nodes", "drain", node, "--delete-emptydir-data", "--name=e2e", "--wait=false")
-	run("rotate", "status", "solo", "--wait", "--timeout="+drainTimeout.String(), "--namespace", f.Namespace)
+	run("rotate", "status", "solo", "--wait", "--timeout="+drainTimeout.String())
 	f.awaitOperation("e2e")
 	f.tenant.AwaitMarker("cordoned")
 	if got := f.Kubectl("get", "etcdclusters", "-o", "jsonpath={.items[*].status.members[*].node}"); len(strings.Fields(got)) != 4 || strings.Contains(got, node) {

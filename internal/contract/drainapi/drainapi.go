@@ -21,6 +21,10 @@ const (
 	MoveAnnotation = "metapilot.io/move-member"
 )
 
+// ReadmittedAnnotation marks the pod of an etcd member that a NodeOperation has let back onto a cordoned node. Unlike
+// the pod's replacement, it tolerates the cordon.
+const ReadmittedAnnotation = "metapilot.io/drain-readmitted"
+
 // GrownMembers is the size of a single-member cluster while its member is moved.
 const GrownMembers = 3
 

@@ -2,10 +2,10 @@ package nodeplan
 
 import (
 	"slices"
-	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // LocalClaims returns, by node, the claims whose data is lost with that node's machine, as sorted namespace/name. It
@@ -19,7 +19,7 @@ func (p *Planner) LocalClaims() map[string][]string {
 		if isEphemeral := owner != nil && owner.Kind == "Pod"; isMember || isEphemeral || claim.DeletionTimestamp != nil {
 			continue
 		}
-		if volume := p.volumes[claim.Spec.VolumeName]; isNarrowerThanZone(volume) {
+		if volume := p.volumes[claim.Spec.VolumeName]; nodefit.IsLocalVolume(volume) {
 			if node := p.onlyNodeOf(volume); node != "" {
 				byNode[node] = append(byNode[node], key.String())
 			}
@@ -29,17 +29,4 @@ func (p *Planner) LocalClaims() map[string][]string {
 		slices.Sort(claims)
 	}
 	return byNode
-}
-
-// isNarrowerThanZone distinguishes a local volume from a network disk whose zone happens to have one node. It matches
-// key suffixes, because CSI drivers have topology keys of their own, such as topology.ebs.csi.aws.com/zone.
-func isNarrowerThanZone(volume *corev1.PersistentVolume) bool {
-	if volume == nil || volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {
-		return false
-	}
-	return slices.ContainsFunc(volume.Spec.NodeAffinity.Required.NodeSelectorTerms, func(term corev1.NodeSelectorTerm) bool {
-		return len(term.MatchFields) > 0 || slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool {
-			return !strings.HasSuffix(r.Key, "zone") && !strings.HasSuffix(r.Key, "region")
-		})
-	})
 }

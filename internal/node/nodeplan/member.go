@@ -52,7 +52,7 @@ func checkCluster(m *Move) {
 		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has spec.maintenance.paused set; unset it", name)
 	case !available && m.Pod.Spec.NodeName == "":
 		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum without this member, whose volume is local to "+
-			"the node; cancel the drain and uncordon the node, so that the member starts again", name)
+			"the node; if its pod stays pending, cancel the drain and uncordon the node", name)
 	case !available:
 		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum; repair or restore it first", name)
 	}

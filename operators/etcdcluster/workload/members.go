@@ -29,7 +29,7 @@ type liveSet struct {
 	replacement podresize.Replacement
 	// access is set if the members were probed.
 	access member.Access
-	// dryRunErr is why the admission check of a replacement pod failed.
+	// dryRunErr is why the check of a replacement pod failed.
 	dryRunErr error
 }
 
@@ -47,6 +47,12 @@ func (r *Reconciler) probeAndCheckAdmission(ctx context.Context, live *liveSet, 
 		return ""
 	}
 	pod := live.podsByName[outdated[0].Name]
+	if len(pods) == 1 {
+		pods[0].Pinned, live.dryRunErr = member.IsPinned(ctx, r.Direct, live.cluster, pod)
+		if pods[0].Pinned || live.dryRunErr != nil {
+			return ""
+		}
+	}
 	refusal, live.dryRunErr = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, live.replacement)
 	if refusal != "" && live.replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
 		live.dryRunErr = podresize.RefuseReplacement(ctx, r.Client, pod, live.replacement, refusal, r.Clock.Now())

@@ -143,6 +143,9 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	switch {
 	case slices.Contains(w.DeletedClaims, next.Restart):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
+	case slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == next.Restart && p.Pinned }):
+		return disruption.Step{Wait: "keeping " + next.Restart + ", because it is the only member, and its volume is local to a " +
+			"node that takes no new pods; uncordon the node, or empty it with metapilot nodes drain"}
 	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
 		return disruption.Step{}
 	}

@@ -37,6 +37,8 @@ type Pod struct {
 	OOMKilled bool
 	// NeedsResize is true if the pod can get its size only by being replaced.
 	NeedsResize bool
+	// Pinned is true for an only member whose replacement could not be scheduled, because of a drain of its node.
+	Pinned bool
 	// Healthy and Leader are what a probe of the member has found.
 	Healthy, Leader bool
 }

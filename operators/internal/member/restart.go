@@ -27,8 +27,7 @@ type Restart struct {
 // lost; the membership controller deletes such a pod once other members have the data. apiReader must be uncached.
 func (a Access) Restart(ctx context.Context, c client.Client, apiReader client.Reader, r Restart) error {
 	log, claim := ctrl.LoggerFrom(ctx).WithValues("pod", client.ObjectKeyFromObject(r.Pod)), &corev1.PersistentVolumeClaim{}
-	key := client.ObjectKey{Namespace: r.Pod.Namespace, Name: etcdnames.DataVolume + "-" + r.Pod.Name}
-	if err := apiReader.Get(ctx, key, claim); client.IgnoreNotFound(err) != nil {
+	if err := apiReader.Get(ctx, claimKey(r.Pod), claim); client.IgnoreNotFound(err) != nil {
 		return err
 	}
 	if !claim.DeletionTimestamp.IsZero() {

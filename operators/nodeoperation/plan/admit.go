@@ -5,10 +5,12 @@ import (
 	"slices"
 	"time"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
@@ -74,6 +76,16 @@ func (r *run) whyEtcdIsBusy(m nodeplan.Move) string {
 		return "waiting for the other members of EtcdCluster " + name + " to be healthy"
 	}
 	return ""
+}
+
+// needsReadmission reports whether a member that has restarted must run on the cordoned node again, where its volume
+// is. Its move needs a quorum, and may wait for the very rollout, upgrade or wake-up that waits for the member.
+func (r *run) needsReadmission(m nodeplan.Move) bool {
+	if m.Etcd == nil || m.Pod.UID == "" || m.Pod.Spec.NodeName != "" || nodefit.ToleratesCordon(m.Pod) {
+		return false
+	}
+	return !apimeta.IsStatusConditionTrue(m.Etcd.Status.Conditions, v1alpha1.AvailableCondition) ||
+		!r.isMoving(m) && r.whyEtcdIsBusy(m) != ""
 }
 
 func keyOf(o metav1.Object) string { return o.GetNamespace() + "/" + o.GetName() }

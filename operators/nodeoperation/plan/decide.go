@@ -58,6 +58,8 @@ type Plan struct {
 	Pods         []AnnotationChange[*corev1.Pod]
 	EtcdClusters []AnnotationChange[*v1alpha1.EtcdCluster]
 	Evictions    []*corev1.Pod
+	// Readmissions are the pending pods of etcd members that get a toleration of their node's cordon.
+	Readmissions []*corev1.Pod
 	// Recheck is 0 if no operation has anything left to do.
 	Recheck time.Duration
 }

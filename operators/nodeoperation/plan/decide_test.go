@@ -70,6 +70,10 @@ func (w *world) run(seconds int) {
 		for _, c := range p.EtcdClusters {
 			annotate(c.Object, c.Annotations)
 		}
+		for _, pod := range p.Readmissions {
+			pod.Spec.Tolerations = []corev1.Toleration{{Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists}}
+			annotate(pod, map[string]string{drainapi.ReadmittedAnnotation: "true"})
+		}
 		for _, pod := range p.Evictions {
 			w.evicted, pod.DeletionTimestamp = append(w.evicted, pod.Name), &metav1.Time{Time: w.now}
 			if !w.terminate {

@@ -87,6 +87,9 @@ func (r *run) revalidate() nodeplan.Result {
 		if m.Guard {
 			r.requests.guard(r.name(), *m)
 		}
+		if r.needsReadmission(*m) {
+			r.requests.readmitted = append(r.requests.readmitted, m.Pod)
+		}
 	}
 	result.Problem = nodeplan.FirstBlocked(result.Moves)
 	return result
@@ -204,6 +207,16 @@ func (r *run) progress(result nodeplan.Result) phase.Outcome {
 	}
 	if result.Problem.Reason != "" {
 		return phase.Stall(result.Problem.Reason, result.Problem.Message)
+	}
+	for _, m := range result.Moves {
+		if m.Etcd == nil || r.whyEtcdIsBusy(m) == "" {
+			continue
+		}
+		c := apimeta.FindStatusCondition(m.Etcd.Status.Conditions, v1alpha1.MembersHealthyCondition)
+		if c != nil && c.Status == metav1.ConditionFalse && r.Now.Sub(c.LastTransitionTime.Time) > limit {
+			return phase.Stall(v1alpha1.EtcdUnavailableReason, fmt.Sprintf("pod %s/%s cannot move, because EtcdCluster %s has "+
+				"lacked a member for more than %s: %s", m.Namespace, m.Name, keyOf(m.Etcd), limit, c.Message))
+		}
 	}
 	m := result.Moves[0]
 	return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%d pods remain; %s/%s: %s",

@@ -40,6 +40,7 @@ type requests struct {
 	released    map[string]bool
 	annotations map[annotationKey]string
 	evictions   []*corev1.Pod
+	readmitted  []*corev1.Pod
 }
 
 func newRequests() *requests {
@@ -91,7 +92,7 @@ func (r *requests) addChanges(p *Plan, s nodeplan.Snapshot) {
 			p.Nodes = append(p.Nodes, NodeChange{Node: node})
 		}
 	}
-	p.Pods, p.Evictions = annotationChanges(r, s.Pods), r.evictions
+	p.Pods, p.Evictions, p.Readmissions = annotationChanges(r, s.Pods), r.evictions, r.readmitted
 	p.EtcdClusters = annotationChanges(r, s.EtcdClusters)
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -64,6 +65,11 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 	if !plan.IsEtcd(c.name) {
 		return remove()
 	}
+	reader := cmp.Or[client.Reader](s.apiReader, s.Client)
+	if pinned, err := member.IsPinned(ctx, reader, c.etcdCluster, pod); pinned || err != nil {
+		c.requeueAfter = podresize.Sooner(c.requeueAfter, 10*time.Second) // Nodes are not watched.
+		return err
+	}
 	var access member.Access
 	restart := member.Restart{Pod: pod, Urgent: true, Delete: remove}
 	if nodefit.IsPodReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
@@ -75,7 +81,7 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 			restart.Leader = member.EndpointOf(pod)
 		}
 	}
-	return access.Restart(ctx, s.Client, cmp.Or[client.Reader](s.apiReader, s.Client), restart)
+	return access.Restart(ctx, s.Client, reader, restart)
 }
 
 // reportRefusal records a refusal of the desired size on the pods that could get it only by being replaced. The

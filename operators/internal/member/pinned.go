@@ -1,0 +1,35 @@
+package member
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+)
+
+// IsPinned reports whether a restart would stop a cluster for good: the pod is its only member, and has a local volume
+// on a node that takes no new pods. A NodeOperation that guards the cluster lets the new pod pass a cordon. ec may be nil.
+func IsPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
+	if ec == nil || etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || !nodefit.IsPodReady(pod) {
+		return false, nil
+	}
+	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
+	err := apiReader.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, node)
+	if closed := nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !drainapi.IsGuarded(ec); closed {
+		err = apiReader.Get(ctx, claimKey(pod), claim)
+	}
+	if claim.Spec.VolumeName != "" {
+		err = apiReader.Get(ctx, client.ObjectKey{Name: claim.Spec.VolumeName}, volume)
+	}
+	return nodefit.IsLocalVolume(volume), client.IgnoreNotFound(err)
+}
+
+func claimKey(pod *corev1.Pod) client.ObjectKey {
+	return client.ObjectKey{Namespace: pod.Namespace, Name: etcdnames.DataVolume + "-" + pod.Name}
+}

@@ -1,0 +1,74 @@
+package plan_test
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
+)
+
+func TestARestartedMemberReturnsOnlyIfItsMoveHasToWait(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes               []string
+		restarted           int
+		rollingOut, returns bool
+	}{
+		"the only member":       {[]string{"a1"}, 1, false, true},
+		"during a rollout":      {[]string{"a1", "b1", "c1"}, 1, true, true},
+		"two of five":           {[]string{"a1", "a1", "b1", "b2", "c1"}, 2, false, true},
+		"one that can be moved": {[]string{"a1", "b1", "c1"}, 1, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			ec, pods := w.AddEtcd("t", corev1.LabelHostname, c.nodes...)
+			if len(pods) == 1 {
+				w.AddBudget("etcd", pods[0], 1, 1)
+			}
+			ready, healthy := pods[0].Status, *ec.Status.DeepCopy()
+			ec.Status.Disruption = v1alpha1.DefragmentingReason
+			op := w.drain("a1")
+			w.want(op, "Draining/Draining", "a1", 0)
+
+			ec.Status.Disruption, ec.Status.RollingOut = "", c.rollingOut
+			if len(pods) == 1 {
+				ec.Status.Conditions[0].Status = metav1.ConditionFalse
+			}
+			for i, pod := range pods[:c.restarted] {
+				pod.Spec.NodeName, pod.Status, ec.Status.Members[i].Healthy = "", corev1.PodStatus{}, false
+			}
+			w.run(10)
+			for _, pod := range pods[:c.restarted] {
+				if nodefit.ToleratesCordon(pod) != c.returns {
+					t.Fatalf("%s has the tolerations %v", pod.Name, pod.Spec.Tolerations)
+				}
+				if c.returns {
+					pod.Spec.NodeName, pod.Status, ec.Status = "a1", ready, healthy
+				}
+			}
+			w.want(op, "Draining/Draining", "a1", 0)
+			if m := drainapi.MoveOf(ec); m == nil || !m.Replace {
+				t.Errorf("the request is %+v", m)
+			}
+		})
+	}
+}
+
+func TestADrainThatWaitsForAStuckLearnerStalls(t *testing.T) {
+	w := newWorld(t)
+	ec, _ := w.AddEtcd("t", corev1.LabelHostname, "a1", "b1", "c1")
+	ec.Status.Disruption = v1alpha1.ScalingUpReason
+	ec.Status.Conditions = append(ec.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.MembersHealthyCondition, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(w.now),
+	})
+	op := w.drain("a1")
+	w.want(op, "Draining/Draining", "a1", 0)
+	w.now = w.now.Add(15 * time.Minute)
+	w.want(op, "Draining/EtcdUnavailable", "a1", 0)
+	ec.Status.Disruption = ""
+	w.want(op, "Draining/Draining", "a1", 0)
+}
