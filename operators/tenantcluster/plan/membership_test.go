@@ -176,8 +176,7 @@ func TestAPIServersKeepTheirMembersUntilOneThatStaysIsReady(t *testing.T) {
 	api.EtcdServers = 3
 	w.o.Deployments[APIServer], w.o.Tenant.Spec.Etcd.Members = api, 1
 	for ready, want := range map[bool]int{false: 3, true: 1} {
-		w.o.Pods[0].Ready = ready
-		w.syncEtcdPods()
+		w.o.Pods[0].Ready, w.o.EtcdCluster.Status.Members[0].Healthy = ready, ready
 		if got := datastore.ServerFlags([]datastore.Etcd{etcdOf(w.o, "")})["etcd-servers"]; len(strings.Split(got, ",")) != want {
 			t.Errorf("etcd-0 is ready: %t; got %s", ready, got)
 		}
