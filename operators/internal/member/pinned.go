@@ -14,14 +14,16 @@ import (
 )
 
 // IsPinned reports whether a restart would stop a cluster for good: the pod is its only member, and has a local volume
-// on a node that takes no new pods. A NodeOperation that guards the cluster lets the new pod pass a cordon. ec may be nil.
+// on a node that takes no new pods. A NodeOperation can let the new pod pass a cordon.
 func IsPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
-	if ec == nil || etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || !nodefit.IsPodReady(pod) {
+	if etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || !nodefit.IsPodReady(pod) {
 		return false, nil
 	}
 	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
 	err := apiReader.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, node)
-	if closed := nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !drainapi.IsGuarded(ec); closed {
+	passesCordon := ec.Annotations[drainapi.RestartAnnotation] != "" ||
+		nodefit.ToleratesCordon(pod) && pod.Annotations[drainapi.ReadmittedAnnotation] == ""
+	if nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !passesCordon {
 		err = apiReader.Get(ctx, claimKey(pod), claim)
 	}
 	if claim.Spec.VolumeName != "" {

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,22 +15,31 @@ func TestIsPinned(t *testing.T) {
 	const local, zonal = corev1.LabelHostname, corev1.LabelTopologyZone
 	cordoned, tainted := corev1.NodeSpec{Unschedulable: true}, corev1.NodeSpec{Taints: []corev1.Taint{{Key: "karpenter.sh/disrupted"}}}
 	for name, c := range map[string]struct {
-		members       int
-		volume, guard string
-		node          corev1.NodeSpec
-		want          bool
+		members      int
+		volume, with string
+		node         corev1.NodeSpec
+		want         bool
 	}{
 		"schedulable":                {1, local, "", corev1.NodeSpec{}, false},
 		"cordoned":                   {1, local, "", cordoned, true},
-		"drained by a NodeOperation": {1, local, "op", cordoned, false},
-		"about to be deleted":        {1, local, "op", tainted, true},
+		"drained by a NodeOperation": {1, local, drainapi.RestartAnnotation, cordoned, false},
+		"drained by another tool":    {1, local, drainapi.GuardAnnotation, cordoned, true},
+		"about to be deleted":        {1, local, drainapi.RestartAnnotation, tainted, true},
+		"tolerating the cordon":      {1, local, "toleration", cordoned, false},
+		"readmitted earlier":         {1, local, "readmitted toleration", cordoned, true},
 		"network volume":             {1, zonal, "", cordoned, false},
 		"one of three":               {3, local, "", cordoned, false},
 	} {
 		nodes := []string{"a1", "b1", "c1"}
 		w := nodetest.New(nodes...)
 		ec, pods := w.AddEtcd("t", c.volume, nodes[:c.members]...)
-		w.Node("a1").Spec, ec.Annotations[drainapi.GuardAnnotation] = c.node, c.guard
+		w.Node("a1").Spec, ec.Annotations[c.with] = c.node, "op"
+		if strings.HasSuffix(c.with, "toleration") {
+			pods[0].Spec.Tolerations = []corev1.Toleration{{Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists}}
+		}
+		if strings.HasPrefix(c.with, "readmitted") {
+			pods[0].Annotations = map[string]string{drainapi.ReadmittedAnnotation: "true"}
+		}
 		reader := fake.NewClientBuilder().WithObjects(w.Node("a1"), w.Claims[0], w.Volumes[0]).Build()
 		if got, err := IsPinned(t.Context(), reader, ec, pods[0]); got != c.want || err != nil {
 			t.Errorf("%s: got %t, %v", name, got, err)

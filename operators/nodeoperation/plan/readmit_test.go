@@ -72,3 +72,18 @@ func TestADrainThatWaitsForAStuckLearnerStalls(t *testing.T) {
 	ec.Status.Disruption = ""
 	w.want(op, "Draining/Draining", "a1", 0)
 }
+
+func TestAnOnlyMemberMayNotRestartWhileAnotherToolDrainsItsNode(t *testing.T) {
+	for _, follow := range []bool{false, true} {
+		w := newWorld(t)
+		ec, pods := w.AddEtcd("t", corev1.LabelHostname, "a1")
+		w.AddBudget("etcd", pods[0], 1, 1)
+		if op := w.drain("a1"); follow {
+			op.Spec.Mode = v1alpha1.NodeOperationFollow
+		}
+		w.run(10)
+		if allowed := ec.Annotations[drainapi.RestartAnnotation] != ""; allowed == follow || !drainapi.IsGuarded(ec) {
+			t.Errorf("following: %t; got the annotations %v", follow, ec.Annotations)
+		}
+	}
+}

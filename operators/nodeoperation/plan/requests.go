@@ -24,7 +24,7 @@ type AnnotationChange[T metav1.Object] struct {
 	Annotations map[string]string
 }
 
-var requestAnnotations = []string{drainapi.GuardAnnotation, drainapi.SurgeAnnotation, drainapi.MoveAnnotation}
+var requestAnnotations = []string{drainapi.GuardAnnotation, drainapi.RestartAnnotation, drainapi.SurgeAnnotation, drainapi.MoveAnnotation}
 
 type annotationKey struct {
 	object types.UID
