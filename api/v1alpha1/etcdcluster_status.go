@@ -78,7 +78,7 @@ type EtcdClusterStatus struct {
 	// +kubebuilder:validation:Enum=ScalingUp;ScalingDown;ReplacingMember;Defragmenting
 	// +optional
 	Disruption string `json:"disruption,omitempty"`
-	// RollingOut is true while members have an outdated pod template.
+	// RollingOut is true while members wait for a restart, because of a new pod template or size.
 	//
 	// +optional
 	RollingOut bool `json:"rollingOut,omitempty"`

@@ -66,6 +66,9 @@ var lifeCycle = []struct {
 	{name: "good flag", start: func(s *subject) {
 		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}`)
 	}, want: wantRolledOut},
+	{name: "resize with a restart", start: func(s *subject) {
+		s.patch(s.pod(1), fmt.Sprintf(`{"metadata": {"annotations": {%q: "true"}}}`, etcdset.ResizeAnnotation))
+	}, want: wantResized},
 	{name: "lost volume", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 1)) }, want: func(s *subject) {
 		s.awaitRest("a new member", func(now v1alpha1.EtcdClusterStatus) bool {
 			return now.ReadyMembers == "3/3" && now.Members[1].ID != s.before.Members[1].ID
@@ -154,6 +157,19 @@ func wantRolledOut(s *subject) {
 			return err
 		})
 	}
+	s.awaitServing(3)
+}
+
+// wantResized waits for a ready pod that has replaced the annotated one.
+func wantResized(s *subject) {
+	s.eventually(func(ctx context.Context) error {
+		pod := s.pod(1)
+		err := s.client.Get(ctx, client.ObjectKeyFromObject(pod), pod)
+		if state := etcdset.ReadPod(pod); err == nil && (state.NeedsResize || !state.Ready) {
+			return fmt.Errorf("got %+v, want a new pod that is ready", state)
+		}
+		return err
+	})
 	s.awaitServing(3)
 }
 

@@ -103,7 +103,7 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 func (r *Reconciler) replaceOutdated(ctx context.Context, s *state, hash string) (err error) {
 	for i, pod := range s.pods {
 		if pod.Annotations[templateAnnotation] != hash && s.learner.Status.ObservedGeneration == s.learner.Generation && pod.DeletionTimestamp == nil {
-			err = errors.Join(err, member.Access{}.Restart(ctx, r.Client, r.Direct, member.Restart{Pod: &s.pods[i]}))
+			err = errors.Join(err, member.Restart(ctx, r.Client, r.Direct, &s.pods[i]))
 		}
 	}
 	return err

@@ -1088,8 +1088,8 @@ spec:
                 format: int32
                 type: integer
               rollingOut:
-                description: RollingOut is true while members have an outdated pod
-                  template.
+                description: RollingOut is true while members wait for a restart,
+                  because of a new pod template or size.
                 type: boolean
               serves:
                 description: |-

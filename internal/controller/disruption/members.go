@@ -94,6 +94,11 @@ func OthersHealthy(ec *v1alpha1.EtcdCluster, except string) bool {
 	})
 }
 
+// IsLearner reports whether the cluster's status lists a member without a vote. Its pod can be ready all the same.
+func IsLearner(ec *v1alpha1.EtcdCluster, name string) bool {
+	return slices.ContainsFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool { return m.Name == name && m.Role == "Learner" })
+}
+
 // rank puts broken members first and the leader last. A member of unknown health blocks all others, so it comes second.
 func rank(m Member) int {
 	switch {

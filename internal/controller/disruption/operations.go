@@ -13,8 +13,8 @@ type Operation string
 // The operations. docs/development/controllers.md describes them.
 const (
 	Rescue          Operation = "Rescue"          // replacing a pod that does not serve
-	Resize          Operation = "Resize"          // replacing a serving pod to change its resources
-	Rollout         Operation = "Rollout"         // restarting etcd members for a new pod template
+	Resize          Operation = "Resize"          // replacing a pod that may be serving to change its resources
+	Rollout         Operation = "Rollout"         // restarting etcd members for a new pod template, or ready ones for a size
 	Defragmentation Operation = "Defragmentation" // of an etcd member
 	Membership      Operation = "Membership"      // adding, removing or replacing an etcd member
 	Drain           Operation = "Drain"           // moving an etcd member off its node

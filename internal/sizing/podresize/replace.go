@@ -39,11 +39,23 @@ func (r Replacement) Covers(pod *corev1.Pod) bool {
 	return !r.Since.IsZero() && pod.CreationTimestamp.After(r.Since.Add(Propagation))
 }
 
-// Replace deletes a pod so that its owner creates one with the size. It deletes nothing unless the replacement is
-// known to be admitted, and records a refusal on the pod. The caller is responsible for quorum.
+// Replace deletes a pod so that its owner creates one with the size, if mayReplace allows it. The caller is responsible
+// for quorum.
 func Replace(
 	ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time, opts ...client.DeleteOption,
 ) (deleted bool, err error) {
+	if allowed, err := mayReplace(ctx, c, pod, r, now); !allowed {
+		return false, err
+	}
+	if !r.KeepGracePeriod && Assess(pod, r.Container, r.Size, now).Stuck {
+		opts = append(slices.Clip(opts), shortGrace)
+	}
+	return remove(ctx, c, pod, opts...)
+}
+
+// mayReplace reports whether a pod's replacement is known to be admitted with a better size. It records a refusal on
+// the pod.
+func mayReplace(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time) (bool, error) {
 	if r.Covers(pod) {
 		return false, nil
 	}
@@ -56,10 +68,23 @@ func Replace(
 	case result.refusal != "":
 		return false, RefuseReplacement(ctx, c, pod, r, result.refusal, now)
 	}
-	if !r.KeepGracePeriod && Assess(pod, r.Container, r.Size, now).Stuck {
-		opts = append(slices.Clip(opts), shortGrace)
+	return true, nil
+}
+
+// SetRequest adds or removes the annotation key, with which a pod's replacement is requested from another controller.
+// It adds it only if mayReplace allows that.
+func SetRequest(ctx context.Context, c client.Client, pod *corev1.Pod, key string, wanted bool, r Replacement, now time.Time) error {
+	if _, requested := pod.Annotations[key]; requested == wanted || !pod.DeletionTimestamp.IsZero() {
+		return nil
 	}
-	return remove(ctx, c, pod, opts...)
+	var value any
+	if wanted {
+		if allowed, err := mayReplace(ctx, c, pod, r, now); !allowed {
+			return err
+		}
+		value = "true"
+	}
+	return client.IgnoreNotFound(annotate(ctx, c, pod, key, value))
 }
 
 // Expedite shortens the grace period of a terminating pod that blocks the creation of its replacement, runs below the

@@ -3,6 +3,7 @@ package workload
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -72,15 +73,17 @@ func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, l
 	if step.Restart == "" || live.dryRunErr != nil {
 		return errs
 	}
-	restart := member.Restart{Pod: live.podsByName[step.Restart]}
+	pod := live.podsByName[step.Restart]
 	if step.MoveLeader {
-		restart.Leader = member.EndpointOf(restart.Pod)
+		if err := live.access.HandOver(ctx, member.EndpointOf(pod)); err != nil {
+			return errors.Join(errs, fmt.Errorf("moving the leadership away from %s: %w", pod.Name, err))
+		}
 	}
-	if err := live.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
+	if err := member.Restart(ctx, r.Client, r.Direct, pod); err != nil {
 		return errors.Join(errs, err)
 	}
 	r.Recorder.Eventf(live.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
-		"Restarting %s, because its pod template changed", step.Restart)
+		"Restarting %s for a new pod template or size", step.Restart)
 	return errs
 }
 

@@ -37,7 +37,7 @@ type liveSet struct {
 func (r *Reconciler) probeAndCheckAdmission(ctx context.Context, live *liveSet, pods []etcdset.Pod) (refusal string) {
 	w := etcdset.Workload{Spec: etcdset.Spec{Meta: live.statefulSet.ObjectMeta}, Deployed: etcdset.ReadDeployed(live.statefulSet), Pods: pods}
 	outdated := w.Outdated()
-	if len(outdated) > 0 {
+	if len(outdated) > 0 && len(pods) > 1 { // An only member waits for no other, and an overloaded one would delay its restart.
 		r.probeMembers(ctx, live, pods)
 	}
 	if missing := w.MissingPods(); len(missing) > 0 {

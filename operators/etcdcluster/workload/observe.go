@@ -159,7 +159,8 @@ func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) {
 	for i := range s.Pods {
 		if pod := &s.Pods[i]; etcdset.IsScaled(s.statefulSet) {
 			progress := podresize.Assess(s.podsByName[pod.Name], etcd.Name, etcd.Resources, s.Now)
-			pod.NeedsResize, s.resizeRecheck = progress.Step == podresize.Recreate, podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
+			pod.NeedsResize, pod.Stuck = progress.Step == podresize.Recreate, progress.Stuck
+			s.resizeRecheck = podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
 		}
 	}
 	s.rollingOut = len(etcdset.Workload{Deployed: etcdset.ReadDeployed(s.statefulSet), Pods: s.Pods}.Outdated()) > 0

@@ -133,19 +133,24 @@ func (w Workload) minAvailable() int32 {
 }
 
 // nextRestart picks the member to restart, once the StatefulSet has the template with this hash. With changesSoon,
-// another template is about to follow, so only a broken member is restarted, and no healthy one restarts twice.
+// another template is about to follow, so only a broken or stuck member is restarted, and no healthy one restarts twice.
 func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	if w.Deployed.Hash != hash || w.Deployed.Unobserved || w.Refusal != "" {
 		return disruption.Step{}
 	}
-	members := w.members()
-	next := disruption.Of(w.Tenant, w.Cluster).Next(disruption.Rollout, members)
+	members, running := w.members(), disruption.Of(w.Tenant, w.Cluster)
+	next := running.Next(disruption.Rollout, members)
+	for _, name := range running.MembersToRescue(members, true) {
+		if slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == name && p.Stuck }) && !slices.Contains(w.DeletedClaims, name) {
+			return disruption.Step{Restart: name}
+		}
+	}
 	switch {
 	case slices.Contains(w.DeletedClaims, next.Restart):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
 	case slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == next.Restart && p.Pinned }):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because it is the only member, and its volume is local to a " +
-			"node that takes no new pods; uncordon the node, or empty it with metapilot nodes drain"}
+			"node that takes no new pods; uncordon or untaint the node, or empty it with metapilot nodes drain"}
 	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
 		return disruption.Step{}
 	}

@@ -19,6 +19,9 @@ import (
 // HashAnnotation on a pod template and its pods identifies the template.
 const HashAnnotation = "metapilot.io/template-hash"
 
+// ResizeAnnotation on a member's pod requests its replacement, because it cannot get its size in place.
+const ResizeAnnotation = "metapilot.io/resize-needs-restart"
+
 // Pod is the state of a member's pod.
 type Pod struct {
 	Name, Hash                  string
@@ -37,6 +40,8 @@ type Pod struct {
 	OOMKilled bool
 	// NeedsResize is true if the pod can get its size only by being replaced.
 	NeedsResize bool
+	// Stuck is set with NeedsResize if the member runs, but stays unready without a larger memory limit.
+	Stuck bool
 	// Pinned is true for an only member whose replacement could not be scheduled, because of a drain of its node.
 	Pinned bool
 	// Healthy and Leader are what a probe of the member has found.
@@ -57,6 +62,7 @@ func (p Pod) member(hash string, now, casCreated time.Time) disruption.Member {
 	return disruption.Member{
 		Name: p.Name, Outdated: p.Hash != hash || p.NeedsResize, Ending: p.Terminating, Healthy: p.Ready && p.Healthy, Leader: p.Leader,
 		Broken: untrusted || !p.Terminating && !p.Ready && (!p.Running || now.Sub(p.Since) >= slowMemberGrace),
+		Ready:  p.Ready, Stuck: p.Stuck,
 	}
 }
 
@@ -64,7 +70,7 @@ func (p Pod) member(hash string, now, casCreated time.Time) disruption.Member {
 func ReadPod(p *corev1.Pod) Pod {
 	pod := Pod{
 		Name: p.Name, Hash: p.Annotations[HashAnnotation], Terminating: !p.DeletionTimestamp.IsZero(),
-		Since: p.CreationTimestamp.Time, Problem: "starting",
+		Since: p.CreationTimestamp.Time, Problem: "starting", NeedsResize: p.Annotations[ResizeAnnotation] != "",
 	}
 	for _, c := range p.Status.Conditions {
 		switch {

@@ -213,6 +213,7 @@ func (w Workload) members() (all []disruption.Member) {
 		if i := slices.IndexFunc(w.Pods, func(p Pod) bool { return p.Name == m.Name }); i >= 0 {
 			m = w.Pods[i].member(w.Deployed.Hash, w.Now, w.Spec.CAsCreated)
 		}
+		m.Ready = m.Ready && !disruption.IsLearner(w.Cluster, m.Name)
 		all = append(all, m)
 	}
 	return all

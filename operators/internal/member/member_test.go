@@ -9,10 +9,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
@@ -60,22 +56,10 @@ func TestLeaderHandsOverBeforeItsRestart(t *testing.T) {
 		endpoints = append(endpoints, m.ClientURL)
 	}
 	leader := func() int { return slices.IndexFunc(a.Probe(t.Context(), endpoints), State.Leads) }
-	before, deleted := leader(), false
-	restart := Restart{Pod: &corev1.Pod{}, Leader: endpoints[before], Delete: func() error {
-		if deleted = true; leader() == before {
-			t.Error("the leader was deleted")
-		}
-		return nil
-	}}
-	if err := a.Restart(t.Context(), nil, noClaims{}, restart); err != nil || !deleted {
-		t.Fatalf("deleted: %t, %v", deleted, err)
+	before := leader()
+	if err := a.HandOver(t.Context(), endpoints[before]); err != nil || leader() == before {
+		t.Fatalf("member %d still leads: %v", before, err)
 	}
-}
-
-type noClaims struct{ client.Reader }
-
-func (noClaims) Get(_ context.Context, key client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
-	return apierrors.NewNotFound(corev1.Resource("persistentvolumeclaims"), key.Name)
 }
 
 func TestConnectionErrorsNameOnlyTheCause(t *testing.T) {

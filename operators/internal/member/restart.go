@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -12,38 +11,22 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-// Restart replaces the pod of a member. The caller must have checked with package disruption that it may.
-type Restart struct {
-	Pod *corev1.Pod
-	// Leader is the member's endpoint if it may be the leader. It then hands over, so that no write waits for an election.
-	Leader string
-	// Urgent deletes the pod even if the handover fails.
-	Urgent bool
-	// Delete replaces the plain deletion of the pod.
-	Delete func() error
-}
-
-// Restart deletes the member's pod. It does nothing if the pod's PVC is being deleted, since the data would then be
-// lost; the membership controller deletes such a pod once other members have the data. apiReader must be uncached.
-func (a Access) Restart(ctx context.Context, c client.Client, apiReader client.Reader, r Restart) error {
-	log, claim := ctrl.LoggerFrom(ctx).WithValues("pod", client.ObjectKeyFromObject(r.Pod)), &corev1.PersistentVolumeClaim{}
-	if err := apiReader.Get(ctx, claimKey(r.Pod), claim); client.IgnoreNotFound(err) != nil {
+// Restart deletes a member's pod, unless it holds a deleted claim. The caller must have checked with package disruption
+// that it may. apiReader must be uncached.
+func Restart(ctx context.Context, c client.Client, apiReader client.Reader, pod *corev1.Pod) error {
+	if keep, err := HoldsDeletedClaim(ctx, apiReader, pod); keep || err != nil {
 		return err
 	}
-	if !claim.DeletionTimestamp.IsZero() {
-		log.Info("Keeping etcd pod, because its claim is being deleted")
-		return nil
-	}
-	if r.Leader != "" {
-		if err := a.handOver(ctx, r.Leader); err != nil && !r.Urgent {
-			return fmt.Errorf("moving the leadership away from %s: %w", r.Pod.Name, err)
-		}
-	}
-	if r.Delete != nil {
-		return r.Delete()
-	}
-	log.Info("Restarting etcd member")
-	return client.IgnoreNotFound(c.Delete(ctx, r.Pod, client.Preconditions{UID: &r.Pod.UID}))
+	ctrl.LoggerFrom(ctx).Info("Restarting etcd member", "pod", client.ObjectKeyFromObject(pod))
+	return client.IgnoreNotFound(c.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}))
+}
+
+// HoldsDeletedClaim reports whether a member's PVC is being deleted, so that its data would be lost with the pod. The
+// membership controller deletes such a pod once other members have the data.
+func HoldsDeletedClaim(ctx context.Context, apiReader client.Reader, pod *corev1.Pod) (bool, error) {
+	claim := &corev1.PersistentVolumeClaim{}
+	err := apiReader.Get(ctx, claimKey(pod), claim)
+	return !claim.DeletionTimestamp.IsZero(), client.IgnoreNotFound(err)
 }
 
 // EndpointOf returns the client URL of a member's pod.
@@ -53,8 +36,9 @@ func EndpointOf(pod *corev1.Pod) string {
 	return names.ClientURL(ordinal)
 }
 
-// handOver moves the leadership from a member to another voter. It does nothing for a follower or a single member.
-func (a Access) handOver(ctx context.Context, endpoint string) error {
+// HandOver moves the leadership from a member to another voter, so that no write waits for an election after its restart.
+// It does nothing for a follower or a single member.
+func (a Access) HandOver(ctx context.Context, endpoint string) error {
 	s, err := a.Status(ctx, endpoint)
 	if err != nil || s.LeaderID != s.MemberID {
 		return err

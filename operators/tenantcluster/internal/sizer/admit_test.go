@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/internal/testing/sizingpolicy"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -47,7 +49,8 @@ func TestSizerWithAdmission(t *testing.T) {
 	for name, test := range map[string]func(*sizerFixture){
 		"beyond-quota": sizeBeyondQuotaIsNotStored, "within-quota": podIsReplacedWithinQuota, "pod-gone": refusedStoredSizeIsGivenUp,
 		"beyond-node": sizeBeyondTheNodeIsNotStored, "cpu-default": defaultCPULimitIsKept, "overridden": overriddenSizeIsReported,
-		"stuck": stuckMemberIsReplaced, "restarted": readyMemberKeepsItsGracePeriod, "in-template": templateGetsOnlyAdmittedSizes,
+		"stuck": stuckMemberIsReplaced, "restarted": readyMemberIsLeftToItsEtcdCluster, "in-template": templateGetsOnlyAdmittedSizes,
+		"deleted-claim": memberThatHoldsADeletedClaimIsKept,
 	} {
 		t.Run(name, func(t *testing.T) { test(newSizerFixture(t, c, name)) })
 	}
@@ -241,7 +244,22 @@ func stuckMemberIsReplaced(f *sizerFixture) {
 	}
 }
 
-func readyMemberKeepsItsGracePeriod(f *sizerFixture) {
+func memberThatHoldsADeletedClaimIsKept(f *sizerFixture) {
+	pod := f.start()
+	f.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-etcd-0, finalizers: [example.org/test]},
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
+	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: "data-etcd-0"}}
+	f.must(f.c.Delete(f.Context(), claim))
+	f.crashLoop()
+	f.decide("200Mi", "768Mi")
+	f.reconcile()
+	f.awaitNewPodsGet("768Mi")
+	f.mustKeep(pod)
+	f.must(f.c.Patch(f.Context(), claim, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))))
+	f.reconcileUntil("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
+}
+
+func readyMemberIsLeftToItsEtcdCluster(f *sizerFixture) {
 	f.start()
 	f.decide("200Mi", "768Mi")
 	f.reconcile()
@@ -251,10 +269,12 @@ func readyMemberKeepsItsGracePeriod(f *sizerFixture) {
 	pod := f.report(corev1.ContainerState{Running: running}, corev1.ConditionTrue)
 	pod.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ContainerID: "late", ExitCode: 137}
 	f.must(f.c.Status().Update(f.Context(), pod))
-	f.reconcileUntil("the member that restarted during its resize is replaced", func() bool { return f.pod().DeletionTimestamp != nil })
-	if got, want := *f.pod().DeletionGracePeriodSeconds, *pod.Spec.TerminationGracePeriodSeconds; got != want {
-		f.Errorf("got a grace period of %d s, want %d s", got, want)
-	}
+	requested := func() bool { return etcdset.ReadPod(f.pod()).NeedsResize }
+	f.reconcileUntil("the restart of the member is requested", requested)
+	f.mustKeep(pod)
+	f.quota("1Gi")
+	f.decide("200Mi", "2Gi")
+	f.reconcileUntil("the request is withdrawn, as a new pod would not get the size", func() bool { return !requested() })
 }
 
 func templateGetsOnlyAdmittedSizes(f *sizerFixture) {

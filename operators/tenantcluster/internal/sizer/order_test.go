@@ -11,24 +11,24 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
-// A pod that runs, and whose cgroup is in doubt, is replaced only while all others of its component are there and ready.
+// A member that runs but is not ready, and whose cgroup is in doubt, is replaced only while all others are there and ready.
 func TestOneMemberIsReplacedAtATime(t *testing.T) {
 	tc := &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{Etcd: v1alpha1.Etcd{Members: 3}}}
 	for name, test := range map[string]struct{ pods, want string }{
 		"nothing is in doubt":           {"etcd-0, etcd-1, etcd-2", ""},
 		"one is":                        {"etcd-0, etcd-1 doubtful, etcd-2", "etcd-1"},
-		"two are":                       {"etcd-0 doubtful, etcd-1 doubtful, etcd-2", "etcd-0"},
+		"two are":                       {"etcd-0 doubtful, etcd-1 doubtful, etcd-2", ""},
+		"a ready one is":                {"etcd-0, etcd-1 doubtful-but-ready, etcd-2", ""},
 		"another one is not ready":      {"etcd-0 doubtful, etcd-1, etcd-2 unready", ""},
 		"another one is being replaced": {"etcd-0 doubtful, etcd-1 ending, etcd-2", ""},
 		"another one is not there":      {"etcd-0 doubtful, etcd-1", ""},
-		"the leader goes last":          {"a-leader doubtful, etcd-1 doubtful, etcd-2", "etcd-1"},
 		"another one has no quorum":     {"etcd-0 doubtful, etcd-1, isolated", ""},
 		"another one has no vote":       {"etcd-0 doubtful, etcd-1, learner", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := &sizedComponent{name: "etcd", container: "etcd", replicas: 3, progress: map[string]podresize.Progress{}}
 			c.etcdCluster = &v1alpha1.EtcdCluster{
-				Status: v1alpha1.EtcdClusterStatus{Leader: "a-leader", Members: []v1alpha1.EtcdMember{
+				Status: v1alpha1.EtcdClusterStatus{Members: []v1alpha1.EtcdMember{
 					{Name: "isolated"}, {Name: "learner", Role: "Learner", Healthy: true},
 				}},
 			}
@@ -39,7 +39,7 @@ func TestOneMemberIsReplacedAtATime(t *testing.T) {
 					{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 				}
 				c.pods = append(c.pods, &pod)
-				if state == "doubtful" {
+				if strings.HasPrefix(state, "doubtful") {
 					c.progress[name] = podresize.Progress{Step: podresize.Recreate}
 				}
 			}
@@ -56,7 +56,7 @@ func TestOneMemberIsReplacedAtATime(t *testing.T) {
 
 func podIn(name, state string) corev1.Pod {
 	ready := corev1.ConditionTrue
-	if state == "unready" {
+	if state == "unready" || state == "doubtful" {
 		ready = corev1.ConditionFalse
 	}
 	p := corev1.Pod{

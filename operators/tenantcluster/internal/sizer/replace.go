@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -14,9 +13,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
-	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -33,10 +32,13 @@ func (s *Sizer) replace(
 		return nil
 	}
 	r, now := c.replacement(), s.Clock.Now()
+	mayReplace := !s.StoreOnly && !c.sizedByTemplate && c.stored.Size.Equal(c.desired)
 	for _, pod := range c.pods {
-		errs = errors.Join(errs, podresize.Expedite(ctx, s.Client, pod, r, now))
+		request := mayReplace && c.needsReplacement(pod) && c.isReadyMember(pod)
+		errs = errors.Join(errs, podresize.Expedite(ctx, s.Client, pod, r, now),
+			podresize.SetRequest(ctx, s.Client, pod, etcdset.ResizeAnnotation, request, r, now))
 	}
-	if s.StoreOnly || c.sizedByTemplate || !c.stored.Size.Equal(c.desired) {
+	if !mayReplace {
 		return errors.Join(errs, s.reportRefusal(ctx, c))
 	}
 	alreadyDisrupted := disrupted[c.owner.GetUID()]
@@ -45,43 +47,36 @@ func (s *Sizer) replace(
 		if alreadyDisrupted && isRunning(pod, c.container) {
 			continue
 		}
-		var options []client.DeleteOption
-		if !nodefit.IsPodReady(pod) {
-			options = append(options, crashLoopGracePeriod)
-		}
-		errs = errors.Join(errs, s.restart(ctx, c, pod, func() error {
-			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, options...)
-			if deleted {
-				ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
-			}
-			return err
-		}))
+		errs = errors.Join(errs, s.deletePod(ctx, c, pod))
 	}
 	return errs
 }
 
-// restart deletes a pod. An etcd member that serves hands over its leadership first, if it can.
-func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod, remove func() error) error {
-	if !plan.IsEtcd(c.name) {
-		return remove()
-	}
-	reader := cmp.Or[client.Reader](s.apiReader, s.Client)
-	if pinned, err := member.IsPinned(ctx, reader, c.etcdCluster, pod); pinned || err != nil {
-		c.requeueAfter = podresize.Sooner(c.requeueAfter, 10*time.Second) // Nodes are not watched.
-		return err
-	}
-	var access member.Access
-	restart := member.Restart{Pod: pod, Urgent: true, Delete: remove}
-	if nodefit.IsPodReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
-		target, err := etcdaccess.Resolve(ctx, s.Client, c.etcdCluster)
-		if err == nil {
-			access, err = member.AccessTo(ctx, s.Client, target, nil)
-		}
-		if err == nil {
-			restart.Leader = member.EndpointOf(pod)
+func (s *Sizer) deletePod(ctx context.Context, c *sizedComponent, pod *corev1.Pod) error {
+	if plan.IsEtcd(c.name) {
+		if keep, err := member.HoldsDeletedClaim(ctx, cmp.Or[client.Reader](s.apiReader, s.Client), pod); keep || err != nil {
+			return err
 		}
 	}
-	return access.Restart(ctx, s.Client, reader, restart)
+	var options []client.DeleteOption
+	if !nodefit.IsPodReady(pod) {
+		options = append(options, crashLoopGracePeriod)
+	}
+	deleted, err := podresize.Replace(ctx, s.Client, pod, c.replacement(), s.Clock.Now(), options...)
+	if deleted {
+		ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
+	}
+	return err
+}
+
+func (c *sizedComponent) needsReplacement(pod *corev1.Pod) bool {
+	return c.progress[pod.Name].Step == podresize.Recreate && !c.replacement().Covers(pod)
+}
+
+// isReadyMember reports whether only the EtcdCluster's controller may restart a pod. If the sizer did too, each could
+// pick another member of a healthy cluster at the same moment.
+func (c *sizedComponent) isReadyMember(pod *corev1.Pod) bool {
+	return plan.IsEtcd(c.name) && nodefit.IsPodReady(pod)
 }
 
 // reportRefusal records a refusal of the desired size on the pods that could get it only by being replaced. The
@@ -122,20 +117,16 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) []*corev1.Pod {
 
 // member describes a pod for package disruption. A ready pod is healthy, unless its EtcdCluster reports otherwise.
 func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
-	progress := c.progress[pod.Name]
 	m := disruption.Member{
-		Name: pod.Name, Outdated: progress.Step == podresize.Recreate && !c.replacement().Covers(pod), Stuck: progress.Stuck,
+		Name: pod.Name, Outdated: c.needsReplacement(pod) && !c.isReadyMember(pod), Stuck: c.progress[pod.Name].Stuck,
 		Ready: nodefit.IsPodReady(pod), Healthy: nodefit.IsPodReady(pod),
 		Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
 	}
 	if ec := c.etcdCluster; ec != nil {
-		m.Leader = ec.Status.Leader == pod.Name
-		for _, listed := range ec.Status.Members {
-			if listed.Name == pod.Name {
-				m.Ready = m.Ready && listed.Role != "Learner" // A new learner can be ready for a while, but has no vote.
-				m.Healthy = m.Ready && listed.Healthy
-			}
-		}
+		m.Ready = m.Ready && !disruption.IsLearner(ec, pod.Name)
+		m.Healthy = m.Ready && !slices.ContainsFunc(ec.Status.Members, func(listed v1alpha1.EtcdMember) bool {
+			return listed.Name == pod.Name && !listed.Healthy
+		})
 	}
 	return m
 }

@@ -29,7 +29,7 @@ func TestMembersAreNotReplacedAgainstTheMembershipController(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := &sizedComponent{
 				name: plan.Etcd, container: plan.Etcd, replicas: 3, progress: map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
-				pods:        []*corev1.Pod{new(podIn("a", "")), new(podIn("b", "")), new(podIn("c", ""))},
+				pods:        []*corev1.Pod{new(podIn("a", "unready")), new(podIn("b", "")), new(podIn("c", ""))},
 				etcdCluster: &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}, Status: test.status},
 			}
 			if test.running {
@@ -81,7 +81,7 @@ func TestStuckPodsAreReplacedWithoutCostingQuorum(t *testing.T) {
 func TestReplacementsFollowTheGate(t *testing.T) {
 	for op, running := range map[disruption.Operation]*corev1.ContainerStateRunning{disruption.Resize: {}, disruption.Rescue: nil} {
 		gatetest.Check(t, op, func(begin gatetest.Begin) bool {
-			tc, pod := &v1alpha1.TenantCluster{}, podIn("a", "")
+			tc, pod := &v1alpha1.TenantCluster{}, podIn("a", "unready")
 			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: plan.Etcd, State: corev1.ContainerState{Running: running}}}
 			c := &sizedComponent{
 				name: plan.Etcd, container: plan.Etcd, replicas: 1, pods: []*corev1.Pod{&pod},

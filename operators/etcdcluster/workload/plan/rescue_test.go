@@ -1,0 +1,44 @@
+package plan
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+func TestStuckMembersAreRestartedWithoutCostingQuorum(t *testing.T) {
+	for states, want := range map[string]string{
+		"ready stuck ready":   "db-1",
+		"stuck unready ready": "",
+		"stuck ending ready":  "",
+		"unready stuck stuck": "db-1",
+		"ending stuck stuck":  "",
+		"ready stuck learner": "",
+	} {
+		o := running("v3.6.14")
+		for i, state := range strings.Fields(states) {
+			pod := &o.Pods[i]
+			pod.Ready, pod.Terminating = state == "ready" || state == "learner", state == "ending"
+			if state == "learner" {
+				o.Cluster.Status.Members = []v1alpha1.EtcdMember{{Name: pod.Name, Role: "Learner"}}
+			}
+			pod.NeedsResize, pod.Stuck = state == "stuck", state == "stuck"
+		}
+		if got := Decide(o, config).Restart; got.Restart != want {
+			t.Errorf("%s: got %+v, want a restart of %q", states, got, want)
+		}
+	}
+}
+
+func TestAStuckMemberWithADeletedClaimBlocksNoOtherRestart(t *testing.T) {
+	o := running("v3.6.14")
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		pod.Ready, pod.NeedsResize, pod.Running, pod.Stuck = false, true, i == 0, i == 0
+	}
+	o.DeletedClaims = []string{"db-0"}
+	if got := Decide(o, config).Restart; got.Restart != "db-1" {
+		t.Errorf("got %+v, want a restart of db-1", got)
+	}
+}
