@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
 )
 
 // drainTaints are set on a node that is about to be emptied: by cluster-autoscaler, and by Karpenter since and before 1.0.
@@ -26,4 +28,9 @@ func IsLocalVolume(volume *corev1.PersistentVolume) bool {
 			return !strings.HasSuffix(r.Key, "zone") && !strings.HasSuffix(r.Key, "region")
 		})
 	})
+}
+
+// ReplacementToleratesCordon reports whether a pod has a toleration of the cordon that its replacement will have too.
+func ReplacementToleratesCordon(pod *corev1.Pod) bool {
+	return ToleratesCordon(pod) && pod.Annotations[drainapi.ReadmittedAnnotation] == ""
 }

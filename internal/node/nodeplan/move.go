@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
@@ -78,7 +77,7 @@ func checkPermission(spec v1alpha1.NodeOperationSpec, m *Move) {
 		m.block(v1alpha1.DoNotDisruptReason, "it has the annotation %s=true; remove that first", doNotDisruptAnnotation)
 	case annotations[safeToEvictAnnotation] == "false":
 		m.block(v1alpha1.DoNotDisruptReason, "it has the annotation %s=false; remove that first", safeToEvictAnnotation)
-	case m.Tenant != "" && nodefit.ToleratesCordon(m.Pod) && annotations[drainapi.ReadmittedAnnotation] == "":
+	case m.Tenant != "" && nodefit.ReplacementToleratesCordon(m.Pod):
 		m.block(v1alpha1.ToleratesCordonReason, "it tolerates the taint %s, so it could return to the node; narrow the "+
 			"tenant's spec.placement.tolerations", corev1.TaintNodeUnschedulable)
 	case m.Tenant != "" || annotations[safeToEvictAnnotation] == "true":

@@ -139,12 +139,10 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 		return disruption.Step{}
 	}
 	members, running := w.members(), disruption.Of(w.Tenant, w.Cluster)
-	next := running.Next(disruption.Rollout, members)
-	for _, name := range running.MembersToRescue(members, true) {
-		if slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == name && p.Stuck }) && !slices.Contains(w.DeletedClaims, name) {
-			return disruption.Step{Restart: name}
-		}
+	if toRescue := slices.DeleteFunc(running.MembersToRescue(members, true), w.isLeftToRollout); len(toRescue) > 0 {
+		return disruption.Step{Restart: toRescue[0]}
 	}
+	next := running.Next(disruption.Rollout, members)
 	switch {
 	case slices.Contains(w.DeletedClaims, next.Restart):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
@@ -155,4 +153,10 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 		return disruption.Step{}
 	}
 	return next
+}
+
+// isLeftToRollout reports whether a member that does not serve is restarted in the usual order. Only a stuck one goes
+// ahead, and not if its volume is being deleted.
+func (w Workload) isLeftToRollout(name string) bool {
+	return slices.Contains(w.DeletedClaims, name) || !slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == name && p.Stuck })
 }

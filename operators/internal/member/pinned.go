@@ -21,8 +21,7 @@ func IsPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdClu
 	}
 	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
 	err := apiReader.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, node)
-	passesCordon := ec.Annotations[drainapi.RestartAnnotation] != "" ||
-		nodefit.ToleratesCordon(pod) && pod.Annotations[drainapi.ReadmittedAnnotation] == ""
+	passesCordon := ec.Annotations[drainapi.RestartAnnotation] != "" || nodefit.ReplacementToleratesCordon(pod)
 	if nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !passesCordon {
 		err = apiReader.Get(ctx, claimKey(pod), claim)
 	}
