@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
@@ -73,18 +74,27 @@ func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, l
 	if step.Restart == "" || live.dryRunErr != nil {
 		return errs
 	}
+	return errors.Join(errs, r.restart(ctx, live, step))
+}
+
+// restart deletes a member's pod. For a ready one, status.rollingOut must be stored first, just as the membership
+// controller stores status.disruption before it acts. Both are on one object, so one of the two sees the other.
+func (r *Reconciler) restart(ctx context.Context, live *liveSet, step disruption.Step) error {
 	pod := live.podsByName[step.Restart]
+	if nodefit.IsPodReady(pod) && !live.cluster.Status.RollingOut {
+		return nil
+	}
 	if step.MoveLeader {
 		if err := live.access.HandOver(ctx, member.EndpointOf(pod)); err != nil {
-			return errors.Join(errs, fmt.Errorf("moving the leadership away from %s: %w", pod.Name, err))
+			return fmt.Errorf("moving the leadership away from %s: %w", pod.Name, err)
 		}
 	}
 	if err := member.Restart(ctx, r.Client, r.Direct, pod); err != nil {
-		return errors.Join(errs, err)
+		return err
 	}
 	r.Recorder.Eventf(live.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
 		"Restarting %s for a new pod template or size", step.Restart)
-	return errs
+	return nil
 }
 
 // startPreflight creates the pod that tries a new template. If admission refuses it, Create returns that error.

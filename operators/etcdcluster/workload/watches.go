@@ -60,7 +60,7 @@ func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 	s := ec.Status
 	return []any{
 		ec.UID, ec.Generation, ec.Annotations[fluxmeta.ReconcileRequestAnnotation], drainapi.Requests(ec),
-		s.Replicas, s.Lock, s.Hibernated, s.Identity != nil, s.Bootstrapped, s.Disruption, etcdset.Voters(s),
+		s.Replicas, s.Lock, s.Hibernated, s.Identity != nil, s.Bootstrapped, s.Disruption, s.RollingOut, etcdset.Voters(s),
 		apimeta.FindStatusCondition(s.Conditions, v1alpha1.WorkloadReadyCondition) != nil, s.TemplateHistoryDigest,
 	}
 }

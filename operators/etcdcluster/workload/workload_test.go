@@ -78,7 +78,8 @@ func startSuite(t *testing.T) *suite {
 	s.kubelet = kubelettest.Start(t, s.client, "")
 	s.clock.ahead.Store(int64(30 * time.Second)) // Grace periods for failing pods are over at once.
 	must(t, (&workload.Reconciler{
-		Client: m.GetClient(), Direct: m.GetAPIReader(), Cache: cache, Recorder: m.GetEventRecorder("test"), Clock: &s.clock,
+		Client: restartChecker{m.GetClient(), t, s.client}, Direct: m.GetAPIReader(), Cache: cache,
+		Recorder: m.GetEventRecorder("test"), Clock: &s.clock,
 		Config: plan.Config{Images: tenantplan.Images{Repository: "registry.k8s.io"}}, Workers: 4, Dialer: s.kubelet.Dial,
 	}).SetupWithManager(m))
 	stopped := make(chan error)
@@ -213,7 +214,7 @@ func TestWorkload(t *testing.T) {
 			"rollout": testRollout, "deletion": testDeletion, "conflict": testConflict, "validation": testValidation,
 			"target": testDeletionOfATarget, "late claim": testDeletionDuringClaimCreation,
 			"withdrawn restore": testWithdrawnRestore, "broken webhook": testBrokenWebhook,
-			"broken pod webhook": testBrokenPodWebhook, "lost target": testLostTarget,
+			"broken pod webhook": testBrokenPodWebhook, "lost target": testLostTarget, "requested restart": testRequestedRestart,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
