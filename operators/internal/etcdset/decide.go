@@ -138,6 +138,10 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	if w.Deployed.Hash != hash || w.Deployed.Unobserved || w.Refusal != "" {
 		return disruption.Step{}
 	}
+	if len(w.Pods) == 1 && w.Pods[0].Pinned {
+		return disruption.Step{Wait: "keeping " + w.Pods[0].Name + ", because it is the only member, and its volume is local to a " +
+			"node that takes no new pods; uncordon or untaint the node, or empty it with metapilot nodes drain"}
+	}
 	members, running := w.members(), disruption.Of(w.Tenant, w.Cluster)
 	if toRescue := slices.DeleteFunc(running.MembersToRescue(members, true), w.isLeftToRollout); len(toRescue) > 0 {
 		return disruption.Step{Restart: toRescue[0]}
@@ -146,9 +150,6 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	switch {
 	case slices.Contains(w.DeletedClaims, next.Restart):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
-	case slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == next.Restart && p.Pinned }):
-		return disruption.Step{Wait: "keeping " + next.Restart + ", because it is the only member, and its volume is local to a " +
-			"node that takes no new pods; uncordon or untaint the node, or empty it with metapilot nodes drain"}
 	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
 		return disruption.Step{}
 	}

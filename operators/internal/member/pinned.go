@@ -14,9 +14,10 @@ import (
 )
 
 // IsPinned reports whether a restart would stop a cluster for good: the pod is its only member, and has a local volume
-// on a node that takes no new pods. A NodeOperation can let the new pod pass a cordon.
+// on a node that takes no new pods. A NodeOperation can let the new pod pass a cordon. An unready pod counts
+// too: its replacement would not run either, and a tool that takes the node for empty deletes the volume with it.
 func IsPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
-	if etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || !nodefit.IsPodReady(pod) {
+	if etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || pod.DeletionTimestamp != nil {
 		return false, nil
 	}
 	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}

@@ -25,6 +25,7 @@ func TestIsPinned(t *testing.T) {
 		"drained by a NodeOperation": {1, local, drainapi.RestartAnnotation, cordoned, false},
 		"drained by another tool":    {1, local, drainapi.GuardAnnotation, cordoned, true},
 		"about to be deleted":        {1, local, drainapi.RestartAnnotation, tainted, true},
+		"not ready":                  {1, local, "unready", tainted, true},
 		"tolerating the cordon":      {1, local, "toleration", cordoned, false},
 		"readmitted earlier":         {1, local, "readmitted toleration", cordoned, true},
 		"network volume":             {1, zonal, "", cordoned, false},
@@ -39,6 +40,9 @@ func TestIsPinned(t *testing.T) {
 		}
 		if strings.HasPrefix(c.with, "readmitted") {
 			pods[0].Annotations = map[string]string{drainapi.ReadmittedAnnotation: "true"}
+		}
+		if c.with == "unready" {
+			pods[0].Status.Conditions = nil
 		}
 		reader := fake.NewClientBuilder().WithObjects(w.Node("a1"), w.Claims[0], w.Volumes[0]).Build()
 		if got, err := IsPinned(t.Context(), reader, ec, pods[0]); got != c.want || err != nil {

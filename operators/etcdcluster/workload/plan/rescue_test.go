@@ -42,3 +42,18 @@ func TestAStuckMemberWithADeletedClaimBlocksNoOtherRestart(t *testing.T) {
 		t.Errorf("got %+v, want a restart of db-1", got)
 	}
 }
+
+func TestAStuckMemberIsKeptWhileItIsPinned(t *testing.T) {
+	o := running("v3.6.14")
+	o.Cluster.Spec.Managed.Members, o.Cluster.Status.Replicas, o.Pods = 1, new(int32(1)), o.Pods[:1]
+	deploy(&o)
+	pod := &o.Pods[0]
+	pod.Ready, pod.NeedsResize, pod.Stuck = false, true, true
+	if got := Decide(o, config).Restart; got.Restart != "db-0" {
+		t.Errorf("got %+v, want a restart", got)
+	}
+	pod.Pinned = true
+	if got := Decide(o, config).Restart; got.Restart != "" || !strings.Contains(got.Wait, "uncordon") {
+		t.Errorf("got %+v, want the pinned member to stay", got)
+	}
+}

@@ -50,7 +50,7 @@ func TestSizerWithAdmission(t *testing.T) {
 		"beyond-quota": sizeBeyondQuotaIsNotStored, "within-quota": podIsReplacedWithinQuota, "pod-gone": refusedStoredSizeIsGivenUp,
 		"beyond-node": sizeBeyondTheNodeIsNotStored, "cpu-default": defaultCPULimitIsKept, "overridden": overriddenSizeIsReported,
 		"stuck": stuckMemberIsReplaced, "restarted": readyMemberIsLeftToItsEtcdCluster, "in-template": templateGetsOnlyAdmittedSizes,
-		"deleted-claim": memberThatHoldsADeletedClaimIsKept,
+		"deleted-claim": memberThatHoldsADeletedClaimIsKept, "pinned": onlyMemberIsKeptOnATaintedNode,
 	} {
 		t.Run(name, func(t *testing.T) { test(newSizerFixture(t, c, name)) })
 	}
@@ -256,6 +256,30 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
 	f.awaitNewPodsGet("768Mi")
 	f.mustKeep(pod)
 	f.must(f.c.Patch(f.Context(), claim, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))))
+	f.reconcileUntil("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
+}
+
+func onlyMemberIsKeptOnATaintedNode(f *sizerFixture) {
+	pod := f.start()
+	f.applyIn("", `{apiVersion: v1, kind: Node, metadata: {name: node}, spec: {taints: [{key: karpenter.sh/disrupted, effect: NoSchedule}]}}
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: local}
+spec:
+  accessModes: [ReadWriteOnce]
+  capacity: {storage: 1Gi}
+  local: {path: /data}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [node]}]}]}}`)
+	f.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-etcd-0},
+spec: {volumeName: local, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
+	f.crashLoop()
+	f.decide("200Mi", "768Mi")
+	f.reconcile()
+	f.awaitNewPodsGet("768Mi")
+	f.mustKeep(pod)
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}}
+	f.must(f.c.Patch(f.Context(), node, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"taints":null}}`))))
 	f.reconcileUntil("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
 }
 

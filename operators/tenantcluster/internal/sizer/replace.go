@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -54,7 +55,11 @@ func (s *Sizer) replace(
 
 func (s *Sizer) deletePod(ctx context.Context, c *sizedComponent, pod *corev1.Pod) error {
 	if plan.IsEtcd(c.name) {
-		if keep, err := member.HoldsDeletedClaim(ctx, cmp.Or[client.Reader](s.apiReader, s.Client), pod); keep || err != nil {
+		reader := cmp.Or[client.Reader](s.apiReader, s.Client)
+		holdsClaim, claimErr := member.HoldsDeletedClaim(ctx, reader, pod)
+		pinned, nodeErr := member.IsPinned(ctx, reader, cmp.Or(c.etcdCluster, &v1alpha1.EtcdCluster{}), pod)
+		if err := errors.Join(claimErr, nodeErr); holdsClaim || pinned || err != nil {
+			c.requeueAfter = podresize.Sooner(c.requeueAfter, 10*time.Second) // Claims and nodes are not watched.
 			return err
 		}
 	}
