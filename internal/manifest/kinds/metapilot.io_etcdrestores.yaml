@@ -272,8 +272,8 @@ spec:
                   ReplaceClusterID confirms which data is discarded: the EtcdCluster's status.identity.clusterID or, if it has none,
                   "unknown-" and the first 8 characters of its UID. backup and empty need it, unless the cluster has lost its data, or
                   waits for a restore and has no volumes. Every restore changes the cluster ID, so a manifest that is applied again
-                  later is refused. "unknown" alone matches any cluster without an ID, but unless metadata.generateName is set, it
-                  does not replace volumes whose data may be intact.
+                  later is refused. "unknown" alone matches any cluster without an ID, but unless the CLI sends it, it does not
+                  replace volumes whose data may be intact.
                 maxLength: 16
                 type: string
               scratch:

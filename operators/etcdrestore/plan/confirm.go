@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/phase"
@@ -28,13 +30,21 @@ func (d *decision) awaitRetainedData() phase.Outcome {
 }
 
 // endangersRetainedData reports whether the request may be an old manifest, such as from Git, and the volumes may be
-// intact. The CLI, whose user has just confirmed, sends UnknownClusterID with a generated name, which cannot be applied.
+// intact. The CLI also sends UnknownClusterID, but its user has just confirmed.
 func (d *decision) endangersRetainedData() bool {
 	if !d.hasUnreadVolumes() || d.spec.ReplaceClusterID == d.confirmation() {
 		return false
 	}
 	cameWithCluster := d.Restore.CreationTimestamp.Sub(d.Cluster.CreationTimestamp.Time) < settleTime
-	return cameWithCluster || d.Restore.GenerateName == "" && !d.failsOnVolumes()
+	return cameWithCluster || !isFromCLI(d.Restore) && !d.failsOnVolumes()
+}
+
+// isFromCLI reports whether the CLI has written the spec. Earlier releases of it set no field manager, so the API server
+// uses the name of the binary, which may be kubectl-metapilot.
+func isFromCLI(r *v1alpha1.EtcdRestore) bool {
+	return r.GenerateName != "" && slices.ContainsFunc(r.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
+		return strings.Contains(e.Manager, "metapilot") && e.FieldsV1 != nil && strings.Contains(e.FieldsV1.GetRawString(), `"f:spec"`)
+	})
 }
 
 func (d *decision) retainedDataAdvice() string {

@@ -136,6 +136,9 @@ func (r *restoreOptions) spec(flags *pflag.FlagSet) (*v1alpha1.EtcdRestoreSpec, 
 	return &v1alpha1.EtcdRestoreSpec{DryRun: r.dryRun, Backup: &r.backup}, err
 }
 
+// restoreManager shows the controller that a user has just confirmed the request, whatever the binary is called.
+const restoreManager = client.FieldOwner("metapilot-cli")
+
 func (r *restoreOptions) run(
 	cmd *cobra.Command, c client.Client, ec *v1alpha1.EtcdCluster, spec *v1alpha1.EtcdRestoreSpec,
 ) (*v1alpha1.EtcdRestore, error) {
@@ -146,7 +149,7 @@ func (r *restoreOptions) run(
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Create(cmd.Context(), er); err != nil {
+	if err := c.Create(cmd.Context(), er, restoreManager); err != nil {
 		return nil, fmt.Errorf("creating the EtcdRestore: %w", err)
 	}
 	if !r.waiting.Wait {

@@ -125,7 +125,7 @@ func (r *restoreOptions) confirmAndVerify(
 // verifyRestore runs a restore as a dry run. If that fails, the EtcdRestore is kept so that its conditions can be read.
 func verifyRestore(ctx context.Context, c client.Client, er *v1alpha1.EtcdRestore, progress etcdops.Progress) error {
 	er.Spec.DryRun = true
-	if err := c.Create(ctx, er); err != nil {
+	if err := c.Create(ctx, er, restoreManager); err != nil {
 		return err
 	}
 	progress("Created EtcdRestore " + er.Name + " as a dry run.")
@@ -144,7 +144,7 @@ func (r *restoreOptions) runTogether(ctx context.Context, cmd *cobra.Command, c 
 		return err
 	}
 	for i := range restores {
-		if err := c.Create(ctx, &restores[i]); err != nil {
+		if err := c.Create(ctx, &restores[i], restoreManager); err != nil {
 			return fmt.Errorf("creating the EtcdRestore of %s: %w", restores[i].Spec.ClusterRef.Name, err)
 		}
 		cli.Progress(cmd)("Created EtcdRestore " + cli.WithKind(&restores[i]).Name + ".")

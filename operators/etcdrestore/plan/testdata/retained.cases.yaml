@@ -60,8 +60,20 @@ cases:
   given: {cluster: *older, members: [{revision: 5}, {hasClaim: true, empty: true}, {hasClaim: true, damaged: true}]}
   want: Verifying Reconciling/Verifying []
 - name: the CLI replaces a cluster whose members cannot run
-  given: {cluster: *older, restore: {metadata: {generateName: prod-}}}
+  given:
+    cluster: *older
+    restore: {metadata: {generateName: prod-, managedFields: [{manager: kubectl-metapilot, fieldsV1: {"f:spec": {}}}]}}
   want: Stopping Reconciling/Stopping []
+- name: an Argo CD hook does not
+  given:
+    cluster: *older
+    restore:
+      metadata:
+        generateName: prod-
+        managedFields:
+        - {manager: argocd-controller, fieldsV1: {"f:spec": {}}}
+        - {manager: metapilot-operator, fieldsV1: {"f:metadata": {}}}
+  want: Verifying Reconciling/Verifying []
 - name: the value for an earlier EtcdCluster confirms nothing
   given: {cluster: *older, restore: {spec: {replaceClusterID: unknown-99999999}}, members: [{damaged: true}]}
   want: Failed Stalled/ClusterChanged []
