@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
@@ -22,6 +23,8 @@ var (
 		"1 with the reason while the EtcdCluster is Stalled, else absent.", "reason")
 	clusterHasQuorum = clusterMetrics.Declare("metapilot_etcd_cluster_has_quorum",
 		"1 if the etcd cluster serves linearizable reads, else 0.")
+	clusterRollingOut = clusterMetrics.Declare("metapilot_etcd_cluster_rolling_out",
+		"1 while etcd members wait for a restart, because of a new pod template or size; else absent.")
 	membersDesired = clusterMetrics.Declare("metapilot_etcd_cluster_members_desired",
 		"Desired number of voting etcd members.")
 	membersHealthy = clusterMetrics.Declare("metapilot_etcd_cluster_members_healthy",
@@ -56,7 +59,7 @@ func shouldHaveQuorum(ec *v1alpha1.EtcdCluster) bool {
 	return ec.Spec.Imported != nil || ec.Status.Identity != nil || available != nil && available.Reason == plan.NoQuorumReason
 }
 
-func recordMetrics(ec *v1alpha1.EtcdCluster, p plan.Plan) {
+func recordMetrics(ec *v1alpha1.EtcdCluster, tenant *v1alpha1.TenantCluster, p plan.Plan) {
 	conditions, series := ec.Status.Conditions, clusterMetrics.For(ec)
 	defer series.Publish()
 	series.AddBool(clusterReady, apimeta.IsStatusConditionTrue(conditions, v1alpha1.ReadyCondition))
@@ -68,6 +71,9 @@ func recordMetrics(ec *v1alpha1.EtcdCluster, p plan.Plan) {
 	}
 	if shouldHaveQuorum(ec) {
 		series.AddBool(clusterHasQuorum, apimeta.IsStatusConditionTrue(conditions, v1alpha1.AvailableCondition))
+	}
+	if disruption.Of(tenant, ec).Describe(disruption.Rollout) != "" {
+		series.Add(clusterRollingOut, 1)
 	}
 	series.Add(membersDesired, float64(p.DesiredMembers))
 	series.Add(membersHealthy, float64(p.HealthyMembers))

@@ -42,7 +42,7 @@ func (s *session) report(ctx context.Context, p plan.Plan) error {
 		err = s.checkCurrent(ctx)
 	}
 	if err == nil {
-		recordMetrics(after, p)
+		recordMetrics(after, s.target.Tenant, p)
 	}
 	return err
 }

@@ -58,6 +58,16 @@ groups:
         It has quorum, but tolerates fewer failures. Run metapilot -n {{ $labels.namespace }} etcd status
         {{ $labels.name }}.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmembersunhealthy
+  - alert: MetapilotEtcdRolloutSlow
+    expr: metapilot_etcd_cluster_rolling_out == 1
+    for: 1h
+    labels:
+      severity: warning
+    annotations:
+      summary: Members of EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} have been waiting for a restart for an hour.
+      description: >-
+        New settings, CAs or sizes do not reach them. The EtcdCluster's condition WorkloadReady says what they wait for.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdrolloutslow
   - alert: MetapilotEtcdAlarm
     expr: metapilot_etcd_member_alarm == 1
     for: 5m

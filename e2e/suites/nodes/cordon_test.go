@@ -23,17 +23,28 @@ func TestRestartsOnACordonedNode(t *testing.T) {
 			return strings.Contains(out, message), fmt.Sprint(out, " ", err)
 		})
 	}
+	awaitMetric := func(cluster string, want bool) {
+		series := fmt.Sprintf("metapilot_etcd_cluster_rolling_out{name=%q,namespace=%q} 1", cluster, f.Namespace)
+		f.Eventually(fmt.Sprint(series, " exists: ", want), hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+			out, err := f.Client.CoreV1().Services("metapilot-system").ProxyGet("", "master-operator", "metrics", "metrics", nil).DoRaw(ctx)
+			return err == nil && strings.Contains(string(out), series) == want, fmt.Sprint(err)
+		})
+	}
 	f.Kubectl("cordon", node)
 	run("rotate", "start", "solo", "etcd-peer-ca")
 	f.Kubectl("patch", "etcdcluster/store", "--type=merge", "-p", `{"spec": {"managed": {"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}}}`)
 	awaitWorkload("store", "Unschedulable")
 	awaitWorkload("solo", "keeping etcd-0")
+	awaitMetric("store", true)
+	awaitMetric("solo", true)
 	f.tenant.CreateMarker("cordoned")
 
 	run("nodes", "drain", node, "--delete-emptydir-data", "--name=e2e", "--wait=false")
 	run("rotate", "status", "solo", "--wait", "--timeout="+drainTimeout.String())
 	f.awaitOperation("e2e")
 	f.tenant.AwaitMarker("cordoned")
+	awaitMetric("store", false)
+	awaitMetric("solo", false)
 	if got := f.Kubectl("get", "etcdclusters", "-o", "jsonpath={.items[*].status.members[*].node}"); len(strings.Fields(got)) != 4 || strings.Contains(got, node) {
 		t.Errorf("after the drain of %s, the members are on %q", node, got)
 	}

@@ -107,6 +107,24 @@ tests:
         summary: EtcdCluster fleet/a has fewer healthy members than desired.
         description: It has quorum, but tolerates fewer failures. Run metapilot -n fleet etcd status a.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmembersunhealthy
+- name: MetapilotEtcdRolloutSlow
+  interval: 1m
+  input_series:
+  - series: 'metapilot_etcd_cluster_rolling_out{namespace="fleet", name="a"}'
+    values: '1x90'
+  - series: 'metapilot_etcd_cluster_rolling_out{namespace="fleet", name="b"}'
+    values: '1x30 stale _x5 1x50'
+  alert_rule_test:
+  - {alertname: MetapilotEtcdRolloutSlow, eval_time: 59m, exp_alerts: []}
+  - alertname: MetapilotEtcdRolloutSlow
+    eval_time: 70m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: fleet, name: a}
+      exp_annotations:
+        summary: Members of EtcdCluster fleet/a have been waiting for a restart for an hour.
+        description: >-
+          New settings, CAs or sizes do not reach them. The EtcdCluster's condition WorkloadReady says what they wait for.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdrolloutslow
 - name: MetapilotEtcdAlarm
   interval: 1m
   input_series:

@@ -2079,6 +2079,17 @@ spec:
       for: 15m
       labels:
         severity: warning
+    - alert: MetapilotEtcdRolloutSlow
+      annotations:
+        description: New settings, CAs or sizes do not reach them. The EtcdCluster's
+          condition WorkloadReady says what they wait for.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdrolloutslow
+        summary: Members of EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} have
+          been waiting for a restart for an hour.
+      expr: metapilot_etcd_cluster_rolling_out == 1
+      for: 1h
+      labels:
+        severity: warning
     - alert: MetapilotEtcdAlarm
       annotations:
         description: The cluster rejects writes until the alarm is cleared. Run metapilot
