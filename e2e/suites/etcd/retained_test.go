@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -8,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/scenario"
@@ -24,7 +25,7 @@ func TestReplayedRestoreKeepsRetainedVolumes(t *testing.T) {
 	e.awaitWrites(writer, 20)
 	writer.Stop()
 	e.deleteAndRetain()
-	e.recreate("placement: {nodeSelector: {pool: typo}}")
+	e.recreate("members: 1, placement: {nodeSelector: {pool: typo}}")
 
 	if out := metapilot(e.Scenario, "etcd", "restore", e.name, "--empty", "--dry-run"); strings.Contains(out, "refused") {
 		t.Errorf("the CLI's request would be refused: %s", out)
@@ -49,43 +50,55 @@ func TestReplayedRestoreKeepsRetainedVolumes(t *testing.T) {
 	e.mustHaveEveryWrite(writer, members)
 }
 
-// The volume is damaged while no cluster exists, so only etcd's exit shows that there is no data to keep.
-func TestDamagedRetainedVolumeIsReplaced(t *testing.T) {
+// Two of three volumes are damaged while no cluster exists. A request without an ID is accepted because etcd's exits show that.
+func TestSurvivorOfRetainedVolumesIsRecovered(t *testing.T) {
 	t.Parallel()
-	e := newStandalone(scenario.NewOwn(t), "damaged", 1)
-	node, volume := e.volume(0)
-	e.deleteAndRetain()
-	if err := overwriteWAL(filepath.Join(e.Cluster.VolumeFolder(node), volume, "data")); err != nil {
-		t.Fatal(err)
+	e := newStandalone(scenario.NewOwn(t), "damaged", 3)
+	members := e.connect(3)
+	writer := etcdwriter.Start(t.Context(), members[2:]) // so that the survivor has every acknowledged write
+	e.awaitWrites(writer, 20)
+	writer.Stop()
+	var dataDirs []string
+	for ordinal := range 2 {
+		node, volume := e.volume(ordinal)
+		dataDirs = append(dataDirs, filepath.Join(e.Cluster.VolumeFolder(node), volume, "data"))
 	}
-	e.recreate("")
+	e.deleteAndRetain()
+	for _, dir := range dataDirs {
+		if err := overwriteWAL(dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e.recreate("members: 3")
 
-	cluster := await(e.Scenario, e.object(), "is stalled", func(c v1alpha1.EtcdCluster) bool {
-		return apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.StalledCondition)
-	})
-	t.Logf("%+v", cluster.Status)
-	e.startRestore("reset", "empty: true\n  replaceClusterID: unknown")
-	e.awaitRestored("reset")
-	e.awaitHealthy(1)
+	stalled := awaitCondition(e.Scenario, e.object(), v1alpha1.StalledCondition, metav1.ConditionTrue, "")
+	if stalled.Reason == v1alpha1.DataLostReason {
+		t.Fatalf("one volume is intact, but the cluster reports %+v", stalled)
+	}
+	mustContain(t, "the cause", stalled.Message, "damaged-0: its WAL or database is damaged")
+	e.startRestore("recover", "survivor: {}")
+	if status := e.awaitRestored("recover"); status.Member != "damaged-2" {
+		t.Errorf("the data came from %s", status.Member)
+	}
+	e.awaitHealthy(3)
+	e.mustHaveEveryWrite(writer, members)
 }
 
 func (e etcd) deleteAndRetain() {
 	e.Helper()
 	e.Kubectl("delete", e.object())
-	e.Kubectl("wait", "--for=delete", "pod/"+e.podName(0), "--timeout="+limit.String())
+	e.Eventually("the members have stopped", limit, func(context.Context) (bool, string) {
+		return e.pod(0) == nil && e.pod(1) == nil && e.pod(2) == nil, "a pod is left"
+	})
 }
 
-// recreate creates a single-member cluster, and waits out the two minutes in which a restore counts as applied with it.
+// recreate creates the cluster again, and waits out the two minutes in which a restore counts as applied with it.
 func (e etcd) recreate(managed string) {
 	e.Helper()
 	e.Apply(fmt.Sprintf(`
 apiVersion: metapilot.io/v1alpha1
 kind: EtcdCluster
 metadata: {name: %s}
-spec:
-  managed:
-    version: v3.6.14
-    members: 1
-    %s`, e.name, managed))
+spec: {managed: {version: v3.6.14, %s}}`, e.name, managed))
 	time.Sleep(2*time.Minute + time.Second)
 }
