@@ -87,9 +87,13 @@ func recordMetrics(ec *v1alpha1.EtcdCluster, tenant *v1alpha1.TenantCluster, p p
 	if p.Quota > 0 {
 		series.Add(clusterQuota, float64(p.Quota))
 	}
-	for _, m := range ec.Status.Members {
+	addMemberSeries(series, &ec.Status)
+}
+
+func addMemberSeries(series *gauges.Batch, status *v1alpha1.EtcdClusterStatus) {
+	for _, m := range status.Members {
 		series.AddBool(memberHealthy, m.Healthy, m.Name)
-		series.AddBool(memberLeader, m.Name == ec.Status.Leader, m.Name)
+		series.AddBool(memberLeader, m.Name == status.Leader, m.Name)
 		series.Add(memberSize, float64(m.DBSizeBytes), m.Name)
 		series.Add(memberSizeInUse, float64(m.DBSizeInUseBytes), m.Name)
 		for _, alarm := range m.Alarms {
