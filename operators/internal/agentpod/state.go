@@ -85,7 +85,7 @@ func StateOf(pod *corev1.Pod, now time.Time) State {
 	switch end := status.State.Terminated; {
 	case pod.Status.Reason == "Evicted":
 		s.Problem = Problem{Reason: AgentFailedReason, Message: fmt.Sprintf("pod %s was evicted: %s; it needs ephemeral "+
-			"storage for one copy of the database", pod.Name, Truncate(pod.Status.Message))}
+			"storage for up to four copies of the database", pod.Name, Truncate(pod.Status.Message))}
 	case status.State.Running != nil:
 		s.Running, s.Since = !s.Finished, status.State.Running.StartedAt.Time
 	case end != nil:
