@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/internal/process"
+	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
 	"github.com/metapilot/metapilot/e2e/scenario/s3server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -33,7 +34,8 @@ type trial struct {
 	mismatches                                  int
 }
 
-func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
+func measureAgent(ctx context.Context, o options) (_ []bench.Row, err error) {
+	defer func() { err = errors.Join(err, cgroup.Remove(agentCgroups, 10*time.Second)) }()
 	group, err := process.NewGroup()
 	if err != nil {
 		return nil, err
@@ -98,14 +100,14 @@ func (t *trial) run(ctx context.Context) (err error) {
 
 func (t *trial) startBackup(ctx context.Context) (err error) {
 	o := agentapi.BackupOptions{
-		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.backupDir, Chains: 1,
+		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.Dir, Chains: 1,
 		DeltaInterval: deltaInterval, IdleInterval: idleInterval, Schedule: t.schedule,
 	}
 	o.Server, t.api, err = t.newServer()
 	if err != nil {
 		return err
 	}
-	t.backup, err = t.start(t.agent, o.Args()...)
+	t.backup, err = t.startAgent(backupLimit, o.Args())
 	if err != nil {
 		return err
 	}

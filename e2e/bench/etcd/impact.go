@@ -53,7 +53,14 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 	if err != nil {
 		return nil, err
 	}
+	drill := agentapi.PrepareOptions{Storage: t.storage, ScratchDir: t.Dir, Drill: true}
+	p99WithDrill, err := t.source.writeSteadily(ctx, podKey, func() error { return t.runAgent(ctx, drill.Args()) })
+	if err != nil {
+		return nil, err
+	}
 	p99Baseline, err := t.source.writeSteadily(ctx, podKey, sleepFunc(ctx, min(time.Since(start), time.Minute)))
+	rows = append(rows, bench.Plain("drill_write_p99_ratio", "ratio", p99WithDrill/p99Baseline,
+		fmt.Sprintf("%.1f ms during a restore drill whose scratch space is on etcd's disk", p99WithDrill*1000)))
 	rows = append(rows, bench.AtMost("agent_rss_mib_while_verifying", "MiB", t.rssMiB, 128,
 		"peak RSS, with mapped file pages, while a scheduled snapshot is compared with the replayed chain"))
 	return append(rows, bench.AtMost("backup_write_p99_ratio", "ratio", p99WithAgent/p99Baseline, 2, fmt.Sprintf("%d MiB, 100 puts/s: "+

@@ -16,7 +16,7 @@ type options struct {
 	latencySize   int
 	writeDuration time.Duration
 	rounds        int
-	// backupDir holds the bucket and the scratch space of the backup agent.
+	// backupDir holds the bucket.
 	backupDir string
 	out       string
 }
@@ -26,7 +26,7 @@ func parseFlags() (o options, err error) {
 	seconds := flag.Int("seconds", 5, "duration of each period of writes")
 	flag.IntVar(&o.latencySize, "latency-size", 2048, "amount of data in MiB for the latency of writes")
 	flag.IntVar(&o.rounds, "rounds", 3, "repetitions of the throughput and restore measurements")
-	flag.StringVar(&o.backupDir, "backup-dir", "", "folder for the bucket and the agent's scratch space; by default on etcd's disk")
+	flag.StringVar(&o.backupDir, "backup-dir", "", "folder for the bucket; by default on etcd's disk")
 	flag.StringVar(&o.out, "out", "../bench", "folder for etcd.json")
 	flag.Parse()
 	o.writeDuration = time.Duration(*seconds) * time.Second

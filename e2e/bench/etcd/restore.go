@@ -95,7 +95,7 @@ func (t *trial) prepareAndSeed(ctx context.Context, scratchDir, dataDir string) 
 		return err
 	}
 	start := time.Now()
-	prepare, err := t.start(t.agent, agentapi.PrepareOptions{Storage: t.storage, Server: server, ScratchDir: scratchDir}.Args()...)
+	prepare, err := t.startAgent(restoreLimit, agentapi.PrepareOptions{Storage: t.storage, Server: server, ScratchDir: scratchDir}.Args())
 	if err != nil {
 		return err
 	}
@@ -107,11 +107,13 @@ func (t *trial) prepareAndSeed(ctx context.Context, scratchDir, dataDir string) 
 	if err != nil {
 		return err
 	}
-	seconds, err := timeCommand(ctx, t.agent, agentapi.SeedOptions{
+	prepared := time.Now()
+	err = t.runAgent(ctx, agentapi.SeedOptions{
 		From: agentapi.FromPrepare, PrepareURL: "https://" + server.Listen, TLSDir: t.Dir,
 		RestoreID: "bench", DataDir: dataDir, Name: "default", PeerURL: peerURL,
-	}.Args()...)
-	t.seedSeconds, t.restoreSeconds = append(t.seedSeconds, seconds), append(t.restoreSeconds, time.Since(start).Seconds())
+	}.Args())
+	t.seedSeconds = append(t.seedSeconds, time.Since(prepared).Seconds())
+	t.restoreSeconds = append(t.restoreSeconds, time.Since(start).Seconds())
 	return err
 }
 

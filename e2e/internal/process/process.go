@@ -103,6 +103,9 @@ func (p *Process) Wait() error {
 	return p.err
 }
 
+// PID returns the process ID.
+func (p *Process) PID() int { return p.cmd.Process.Pid }
+
 // Signal sends a signal, such as SIGSTOP.
 func (p *Process) Signal(signal syscall.Signal) { p.cmd.Process.Signal(signal) }
 
