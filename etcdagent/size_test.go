@@ -36,6 +36,22 @@ func TestRestoredDatabaseHasNoHistory(t *testing.T) {
 	r.seedAndStart(member, o, want)
 }
 
+func TestLargeValuesDoNotFragmentARestoredDatabase(t *testing.T) {
+	t.Parallel()
+	const keys, valueBytes = 128, 256 << 10
+	r := newRig(t, etcdtest.Options{Flags: []string{"--unsafe-no-fsync"}})
+	agent := r.startAgent()
+	agent.catchUp()
+	var last int64
+	for i := range keys * 3 / 2 {
+		last = r.put(fmt.Sprint("/registry/secrets/", i%keys), strings.Repeat(fmt.Sprint(i%7), valueBytes))
+	}
+	agent.catchUpAndStop()
+	if size := r.wantRestored(restore.Request{}, last).SizeBytes; size > keys*valueBytes*12/10 {
+		t.Errorf("%d bytes of live data were restored as %d", keys*valueBytes, size)
+	}
+}
+
 func TestManyChangesStartANewChain(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, etcdtest.Options{})

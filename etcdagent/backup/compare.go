@@ -91,7 +91,8 @@ func (s *session) replayChain(ctx context.Context, revision int64) (restore.Resu
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return restore.Result{}, err
 	}
-	return chain.Restore(ctx, restore.Request{Revision: revision, Owner: s.options.Owner}, filepath.Join(dir, "db"))
+	request := restore.Request{Revision: revision, Owner: s.options.Owner, KeepHistory: true}
+	return chain.Restore(ctx, request, filepath.Join(dir, "db"))
 }
 
 func (s *session) await(ctx context.Context, revision int64, reached func() bool) error {

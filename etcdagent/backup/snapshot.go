@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -111,7 +112,7 @@ func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Ma
 	if mark.ClusterID != s.origin.ClusterID || mark.ClusterID == head.ClusterID && mark.Revision < head.Revision {
 		return format.Manifest{}, errRestart // The next session reports the mismatch.
 	}
-	received, err := s.member.Snapshot(ctx, file)
+	received, err := s.member.Snapshot(ctx, writeback.NewWriter(file))
 	if err != nil {
 		return format.Manifest{}, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -112,7 +113,7 @@ func (a *agent) takeSnapshot(ctx context.Context) (clusterID string, revision in
 	if err != nil {
 		return "", 0, err
 	}
-	_, err = c.Snapshot(ctx, io.MultiWriter(file, byteCounter{&a.processed}))
+	_, err = c.Snapshot(ctx, io.MultiWriter(writeback.NewWriter(file), byteCounter{&a.processed}))
 	if err = errors.Join(err, file.Close()); err != nil {
 		return "", 0, err
 	}

@@ -42,7 +42,7 @@ func (p *preparer) compare(ctx context.Context, previous, snapshot store.Snapsho
 	if err != nil {
 		return err
 	}
-	replayed, err := chain.Restore(ctx, restore.Request{Revision: snapshot.Revision}, p.path)
+	replayed, err := chain.Restore(ctx, restore.Request{Revision: snapshot.Revision, KeepHistory: true}, p.path)
 	if err == nil && replayed.Hash == snapshot.UncomparedHash {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -64,7 +65,7 @@ func (u *upload) storeSnapshot(in io.Reader) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(file, in)
+	_, err = io.Copy(writeback.NewWriter(file), in)
 	if err = errors.Join(err, file.Close()); err == nil {
 		close(u.complete)
 	}

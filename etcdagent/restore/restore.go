@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -53,6 +54,8 @@ type Request struct {
 	AllowForeign   bool
 	// Progress receives a description of each step.
 	Progress func(string)
+	// KeepHistory skips the compaction, which takes a second copy of the data and does not change the hash.
+	KeepHistory bool
 }
 
 func (r Request) report(format string, args ...any) {
@@ -136,7 +139,7 @@ func compactAndFillResult(ctx context.Context, request Request, path string, sum
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
 	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
 	result.KMSPlugins, result.KMSSamples = summary.KMSPlugins, summary.KMSSamples
-	if summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
+	if !request.KeepHistory && summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
 		request.report("removing the history")
 		if result.SizeBytes, err = database.Compact(ctx, path, summary); err != nil {
 			return err
@@ -151,7 +154,7 @@ func (b *Backup) download(ctx context.Context, snapshot store.Snapshot, path str
 		return err
 	}
 	err = b.store.ReadObject(ctx, store.SnapshotName(snapshot.ID), snapshot.Owner, func(content *bufio.Reader) error {
-		_, err := content.WriteTo(cancelableWriter{ctx, file})
+		_, err := content.WriteTo(cancelableWriter{ctx, writeback.NewWriter(file)})
 		return err
 	})
 	return errors.Join(err, file.Close())

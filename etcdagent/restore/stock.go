@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -74,7 +75,7 @@ func saveStock(ctx context.Context, in io.Reader, path string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	size, err := io.Copy(cancelableWriter{ctx, file}, in)
+	size, err := io.Copy(cancelableWriter{ctx, writeback.NewWriter(file)}, in)
 	if err != nil {
 		return err
 	}

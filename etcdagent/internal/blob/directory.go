@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -38,7 +39,7 @@ func (d directory) Put(_ context.Context, name string, content io.Reader, _ int6
 		return classifyFileError(err)
 	}
 	defer os.Remove(file.Name())
-	_, err = io.Copy(file, content)
+	_, err = io.Copy(writeback.NewWriter(file), content)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return classifyFileError(err)
 	}

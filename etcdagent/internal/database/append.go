@@ -8,14 +8,16 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 )
 
-const (
-	// batchBytes bounds the memory of a transaction.
-	batchBytes = 16 << 20
-	// endedLeaseTTL is given to a lease that ended before its TTL could be recorded.
-	endedLeaseTTL = 60
-)
+// endedLeaseTTL is given to a lease that ended before its TTL could be recorded.
+const endedLeaseTTL = 60
+
+// batchBytes returns the size at which to commit a transaction that ends with a value of the given size. Small commits
+// keep writes to the disk steady. But the next one rewrites the last few values and leaves a hole in the file, so a
+// transaction has to be much larger than those.
+func batchBytes(lastValue int) int { return min(max(writeback.StepBytes, 32*lastValue), 16<<20) }
 
 // Appender adds revisions to a database, byte for byte as etcd stores them.
 type Appender struct {
@@ -23,6 +25,7 @@ type Appender struct {
 	tx        *bolt.Tx
 	main, sub int64 // the revision, and the index of the next change within it
 	pending   int   // estimated bytes in tx
+	lastValue int   // size of the last value in keyBucket
 }
 
 // NewAppender opens the file.
@@ -33,7 +36,7 @@ func NewAppender(path string) (*Appender, error) {
 
 // Append applies a record. The caller keeps the revisions in order.
 func (a *Appender) Append(record format.Record) (err error) {
-	if a.pending > batchBytes {
+	if a.pending > batchBytes(a.lastValue) {
 		err = a.commit()
 	}
 	if err == nil && a.tx == nil {
@@ -59,6 +62,7 @@ func (a *Appender) Append(record format.Record) (err error) {
 
 func (a *Appender) put(key, value []byte) error {
 	a.sub++
+	a.lastValue = len(value)
 	keys := a.tx.Bucket(keyBucket)
 	keys.FillPercent = 0.9
 	return keys.Put(key, value)
@@ -88,7 +92,7 @@ func (a *Appender) commit() error {
 	if tx == nil {
 		return nil
 	}
-	return tx.Commit()
+	return errors.Join(tx.Commit(), writeback.Step(a.db.Path()))
 }
 
 // Close commits, without syncing.

@@ -31,6 +31,10 @@ func Compact(ctx context.Context, path string, summary Summary) (size int64, err
 	if err = errors.Join(err, db.Close()); err != nil {
 		return 0, err
 	}
+	// ext4 writes a file to disk at once if a rename replaces another, which would delay every sync on that disk.
+	if err := os.Remove(path); err != nil {
+		return 0, err
+	}
 	return size, os.Rename(compacted, path)
 }
 

@@ -1,16 +1,19 @@
 package database
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"math"
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 )
 
-// extractBatchBytes is read from the snapshot between two commits. The kernel maps up to 16 times as much.
-const extractBatchBytes = 1 << 20
+// copyReleaseBytes is read from the source before its pages are released. The kernel maps up to 16 times as much.
+const copyReleaseBytes = 1 << 20
 
 // Extraction describes a database that is built from a part of a snapshot.
 type Extraction struct {
@@ -71,19 +74,26 @@ func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, k
 		return nil
 	}
 	cursor := from.Bucket(name).Cursor()
-	for k, v := cursor.First(); k != nil; releasePages(from) {
-		err := to.Update(func(tx *bolt.Tx) error {
-			bucket, err := tx.CreateBucketIfNotExists(name)
-			for read := 0; err == nil && k != nil && read < extractBatchBytes; k, v = cursor.Next() {
-				bucket.FillPercent = 1 // etcd only appends.
-				read += len(k) + len(v)
-				if keep(k, v) {
-					err = bucket.Put(k, v)
-				}
+	k, v := cursor.First()
+	copyBatch := func(tx *bolt.Tx) error {
+		defer releasePages(from)
+		bucket, err := tx.CreateBucketIfNotExists(name)
+		for read, written, last := 0, 0, 0; err == nil && k != nil && written < batchBytes(last); k, v = cursor.Next() {
+			bucket.FillPercent = 1 // etcd only appends.
+			if keep(k, v) {
+				written, last = written+len(k)+len(v), len(v)
+				err = bucket.Put(k, bytes.Clone(v)) // Otherwise the commit would map the released pages again.
 			}
-			return errors.Join(err, ctx.Err())
-		})
-		if err != nil {
+			read += len(k) + len(v)
+			if read >= copyReleaseBytes {
+				releasePages(from)
+				read, err = 0, errors.Join(err, ctx.Err())
+			}
+		}
+		return errors.Join(err, ctx.Err())
+	}
+	for k != nil {
+		if err := errors.Join(to.Update(copyBatch), writeback.Step(to.Path())); err != nil {
 			return err
 		}
 	}
