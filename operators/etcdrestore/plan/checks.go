@@ -133,7 +133,7 @@ func (d *decision) checkQuorum() phase.Outcome {
 	case d.Cluster.Status.Hibernated:
 		return d.fail(ClusterUnavailableReason, "the tenant hibernates, so its members cannot be compared; wake it, "+
 			"and create a new EtcdRestore if the quorum does not return")
-	case !d.hasLeader() && !d.clusterReady(), d.spec.Survivor.Member != "" && d.isCorrupt():
+	case !d.hasLeader() && !d.clusterServes(), d.spec.Survivor.Member != "" && d.isCorrupt():
 		return phase.Proceed()
 	case !d.hasLeader() && d.settling():
 		return d.wait("no member reports a leader; waiting for the EtcdCluster to confirm that quorum is lost")

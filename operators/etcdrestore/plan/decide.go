@@ -137,8 +137,20 @@ func (d *decision) identity() v1alpha1.EtcdIdentity {
 
 func (d *decision) isTenant() bool { return d.Cluster.Spec.Tenant != nil }
 
-func (d *decision) clusterReady() bool {
-	return apimeta.IsStatusConditionTrue(d.Cluster.Status.Conditions, v1alpha1.ReadyCondition)
+// clusterServes reports whether the cluster is Ready, or would be if its spec could be applied.
+func (d *decision) clusterServes() bool {
+	s := d.Cluster.Status
+	stalled := apimeta.FindStatusCondition(s.Conditions, v1alpha1.StalledCondition)
+	workload := apimeta.FindStatusCondition(s.Conditions, v1alpha1.WorkloadReadyCondition)
+	if stalled == nil || workload == nil || stalled.Reason != workload.Reason || isAboutData(stalled.Reason) {
+		return apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.ReadyCondition)
+	}
+	hasAlarm := func(m v1alpha1.EtcdMember) bool { return len(m.Alarms) > 0 }
+	return apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.AvailableCondition) && !slices.ContainsFunc(s.Members, hasAlarm)
+}
+
+func isAboutData(reason string) bool {
+	return reason == v1alpha1.DataLostReason || reason == v1alpha1.WaitingForRestoreReason
 }
 
 // ordinal returns the ordinal of the member that gets the data.

@@ -216,7 +216,7 @@ func (d *decision) awaitServing() phase.Outcome {
 	case current != "" && current != d.status.ClusterID:
 		return d.fail(ClusterChangedReason, "the cluster ID is %s instead of the restored %s; create a new EtcdRestore "+
 			"if it is still needed", current, d.status.ClusterID)
-	case slices.ContainsFunc(d.Members[:], serves) && d.clusterReady():
+	case slices.ContainsFunc(d.Members[:], serves) && d.clusterServes():
 		return phase.Succeed(RestoredReason, d.summary())
 	case d.Cluster.Status.Hibernated:
 		return phase.Succeed(RestoredReason, "the data was restored; the cluster serves it once its tenant wakes")
@@ -238,5 +238,9 @@ func (d *decision) summary() string {
 	case d.spec.Survivor != nil:
 		what += " from " + d.status.Member
 	}
-	return fmt.Sprintf("%s; the cluster serves from revision %d", what, d.status.NewRevision)
+	what += fmt.Sprintf("; the cluster serves from revision %d", d.status.NewRevision)
+	if stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
+		what += ", but is stalled: " + stalled.Message
+	}
+	return what
 }

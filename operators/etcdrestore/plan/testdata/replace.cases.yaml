@@ -103,6 +103,54 @@ cases:
 - name: a recreated tenant is not touched
   given: {names: {Namespace: prod-new}, cluster: {status: {lock: null, identity: null}}}
   want: Failed Stalled/ClusterUnavailable []
+- name: a cluster that serves but cannot apply its spec is restored
+  given:
+    restore: {status: {phase: Starting, clusterID: b2}}
+    prepare: {exists: false}
+    cluster:
+      status:
+        lock: null
+        identity: {clusterID: b2}
+        members: []
+        conditions:
+          - {type: Available, status: "True"}
+          - {type: WorkloadReady, status: "False", reason: UnsupportedVersionChange}
+          - {type: Stalled, status: "True", reason: UnsupportedVersionChange, message: the cause}
+    members: [{hasLeader: true, clusterID: b2}]
+  want: Succeeded Ready/Restored []
+  message: "but is stalled: the cause"
+- name: a spec that cannot be applied does not hide an alarm
+  given:
+    restore: {status: {phase: Starting, clusterID: b2}}
+    prepare: {exists: false}
+    cluster:
+      status:
+        lock: null
+        identity: {clusterID: b2}
+        members: [{alarms: [NOSPACE]}]
+        conditions:
+          - {type: Available, status: "True"}
+          - {type: WorkloadReady, status: "False", reason: UnsupportedVersionChange}
+          - {type: Stalled, status: "True", reason: UnsupportedVersionChange, message: the cause}
+    members: [{hasLeader: true, clusterID: b2}]
+  want: Starting Reconciling/ClusterUnavailable []
+  message: "the cluster is stalled: the cause"
+- name: a cluster that answers but is corrupt is not restored
+  given:
+    restore: {status: {phase: Starting, clusterID: b2}}
+    prepare: {exists: false}
+    cluster:
+      status:
+        lock: null
+        identity: {clusterID: b2}
+        members: []
+        conditions:
+          - {type: Available, status: "True"}
+          - {type: WorkloadReady, status: "False", reason: UnsupportedVersionChange}
+          - {type: Stalled, status: "True", reason: Corrupt, message: the cause}
+    members: [{hasLeader: true, clusterID: b2}]
+  want: Starting Reconciling/ClusterUnavailable []
+  message: "the cluster is stalled: the cause"
 - name: an old Ready condition is not success
   given:
     restore: {status: {phase: Starting, clusterID: b2}}
