@@ -363,6 +363,24 @@ func TestForcedUpgradeToAnUnsupportedVersionIsWithdrawn(t *testing.T) {
 	}
 }
 
+func TestEtcdDowngradeIsNeitherAdvisedNorReportedAsCompleted(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.36.3", func(s *v1alpha1.TenantClusterSpec) { s.Etcd.Version = "v3.7.1" })
+	w.spec().Etcd.Version = "v3.6.14"
+	w.wantRollouts()
+	w.wantCondition(v1alpha1.StalledCondition, v1alpha1.UnsupportedVersionReason, "set a 3.7 release")
+	if c := tenant.FindCondition(w.status().Conditions, v1alpha1.StalledCondition); strings.Contains(c.Message, "skipChecks") {
+		t.Errorf("the message advises a remedy that cannot work: %s", c.Message)
+	}
+	w.spec().Upgrade = &v1alpha1.TenantUpgrade{SkipChecks: []v1alpha1.UpgradeCheck{v1alpha1.CheckFlags}}
+	w.runUntil(v1alpha1.UpgradeEtcd)
+	w.wantRollouts()
+	w.spec().Etcd.Version = "v3.7.1"
+	w.wantRollouts()
+	if s := w.status(); s.Upgrade.Phase != v1alpha1.UpgradeCanceled || !tenant.IsTrue(s.Conditions, v1alpha1.ReadyCondition) {
+		t.Errorf("upgrade %+v, conditions %+v", s.Upgrade, s.Conditions)
+	}
+}
+
 func TestUnsupportedVersionRunsOnRequest(t *testing.T) {
 	w := newUpgradeWorld(t, "v1.38.0")
 	w.spec().Version, w.spec().AllowUnsupportedVersion = "v1.39.0", true

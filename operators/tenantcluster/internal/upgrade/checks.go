@@ -24,6 +24,8 @@ type FailedCheck struct {
 	// Reason is that of the Stalled condition; empty if the failure ends by itself, or other conditions report it.
 	Reason string
 	Grace  time.Duration // from the start of the phase until Stalled
+	// BlocksRollout is true if skipping the check does not help, because the rollout would be refused too.
+	BlocksRollout bool
 }
 
 // StallingCheck returns a failure that needs a user.
@@ -184,10 +186,10 @@ func targetQuota(target *v1alpha1.EtcdCluster) int64 {
 func checkTemplates(target render.Input) (failed []FailedCheck) {
 	for _, component := range tenant.Components {
 		if _, err := target.Image(component); err != nil {
-			failed = append(failed, FailedCheck{Name: v1alpha1.CheckImages, Message: err.Error(), Reason: "ImageUnknown"})
+			failed = append(failed, FailedCheck{Name: v1alpha1.CheckImages, Message: err.Error(), Reason: "ImageUnknown", BlocksRollout: true})
 		}
 		if fault := target.TemplateFault(component); fault.Reason != "" {
-			failed = append(failed, FailedCheck{Name: v1alpha1.CheckFlags, Message: fault.Message, Reason: fault.Reason})
+			failed = append(failed, FailedCheck{Name: v1alpha1.CheckFlags, Message: fault.Message, Reason: fault.Reason, BlocksRollout: true})
 		}
 	}
 	return failed

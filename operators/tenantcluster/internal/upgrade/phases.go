@@ -150,10 +150,13 @@ func (m *upgrader) block(failed []FailedCheck) {
 		causes = append(causes, fmt.Sprintf("%s (%s)", b.Name, b.Message))
 	}
 	m.Status.Message = "blocked by " + strings.Join(causes, " and ")
+	advice := "; to upgrade anyway, add the check to spec.upgrade.skipChecks"
+	if slices.ContainsFunc(failed, func(f FailedCheck) bool { return f.BlocksRollout }) {
+		advice = ""
+	}
 	for _, f := range failed {
 		if f.Reason != "" && m.Now.Sub(m.Status.PhaseStartedAt.Time) >= f.Grace {
-			m.Stall = tenant.Stall(f.Reason, Describe(m.Status)+" is "+m.Status.Message+
-				"; to upgrade anyway, add the check to spec.upgrade.skipChecks")
+			m.Stall = tenant.Stall(f.Reason, Describe(m.Status)+" is "+m.Status.Message+advice)
 			return
 		}
 	}
@@ -165,7 +168,8 @@ func (m *upgrader) followCorrection() {
 	if to == m.Status.To || !tenant.IsTrue(m.Tenant.Status.Conditions, v1alpha1.StalledCondition) {
 		return
 	}
-	if versions.Minor(to.Kubernetes) != versions.Minor(m.Status.To.Kubernetes) {
+	unchanged := to == m.Status.From && to == m.deployedVersions() && m.MainEtcd().RolledOut() && !m.Status.PodTemplates
+	if unchanged || versions.Minor(to.Kubernetes) != versions.Minor(m.Status.To.Kubernetes) {
 		// If the spec is back at the deployed versions, no new attempt replaces this one.
 		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed the API servers")
 		m.startIfRequested()
