@@ -108,7 +108,9 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 	p.Empty, p.OOMKilled = RefusedEmptyStart(exit.Message), exit.Reason == "OOMKilled"
 	p.Failing = status.RestartCount >= 2 && !p.Running
 	p.Problem = fmt.Sprintf("%s (exit code %d)", exit.Reason, exit.ExitCode)
-	if line := ErrorLine(exit.Message); line != "" && !p.OOMKilled {
+	if p.Empty { // etcd's own message is about an invalid flag.
+		p.Problem += ": its volume has no data"
+	} else if line := ErrorLine(exit.Message); line != "" && !p.OOMKilled {
 		p.Problem += ": " + line
 	}
 }

@@ -3,6 +3,8 @@ package etcdset
 import (
 	"strings"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 func TestErrorLineIsNeverAStackFrame(t *testing.T) {
@@ -18,5 +20,14 @@ func TestErrorLineIsNeverAStackFrame(t *testing.T) {
 		if got := ErrorLine(message); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestEmptyMemberIsNotReportedAsABadFlag(t *testing.T) {
+	exit := &corev1.ContainerStateTerminated{Reason: "Error", ExitCode: 1, Message: "error setting up initial cluster: URL scheme must be http"}
+	var pod corev1.Pod
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "etcd", State: corev1.ContainerState{Terminated: exit}}}
+	if got, want := ReadPod(&pod).Problem, "Error (exit code 1): its volume has no data"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
