@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,12 +14,15 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 func (r *Reconciler) act(ctx context.Context, s *state, p *plan.Plan) error {
@@ -87,26 +91,32 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 		}
 	}
 	set := s.newLearner(r.Config, p)
-	hash := set.Spec.Template.Annotations[templateAnnotation]
-	if s.learner != nil && s.learner.Spec.Template.Annotations[templateAnnotation] == hash {
-		return errors.Join(r.apply(ctx, s, append(secrets, s.newService(), set)...), r.replaceOutdated(ctx, s, hash))
-	}
-	// Try the new pod in a dry run: a StatefulSet reports no rejection, and the running pod would be lost.
-	pod := &corev1.Pod{ObjectMeta: meta(s.Mirror, set.Name+"-0"), Spec: *set.Spec.Template.Spec.DeepCopy()}
-	if err := r.Client.Create(ctx, pod, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+	if err := r.apply(ctx, s, append(secrets, s.newService(), set)...); err != nil || s.learner == nil {
 		return err
 	}
-	return r.apply(ctx, s, append(secrets, s.newService(), set)...)
+	return r.rollOutLearner(ctx, s, p, set)
 }
 
-// replaceOutdated deletes the learner's pod once the StatefulSet would create it from the current template.
-func (r *Reconciler) replaceOutdated(ctx context.Context, s *state, hash string) (err error) {
-	for i, pod := range s.pods {
-		if pod.Annotations[templateAnnotation] != hash && s.learner.Status.ObservedGeneration == s.learner.Generation && pod.DeletionTimestamp == nil {
-			err = errors.Join(err, member.Restart(ctx, r.Client, r.Direct, &s.pods[i]))
-		}
+// rollOutLearner replaces the learner's pod by the rules for any etcd's, and reports what keeps it from that.
+func (r *Reconciler) rollOutLearner(ctx context.Context, s *state, p *plan.Plan, set *appsv1.StatefulSet) error {
+	w := etcdset.Workload{
+		Now: s.Now, Spec: etcdset.Spec{Meta: set.ObjectMeta, Template: &set.Spec.Template}, Deployed: etcdset.ReadDeployed(s.learner),
+		Cluster: &v1alpha1.EtcdCluster{}, // The operations of neither cluster hold a learner back.
 	}
-	return err
+	rollout := member.Rollout{
+		Client: r.Client, Direct: r.Direct, StatefulSet: s.learner, PodsByName: map[string]*corev1.Pod{},
+		Replacement: podresize.Replacement{Owner: s.learner, Container: set.Spec.Template.Spec.Containers[0].Name},
+	}
+	for i, pod := range s.pods {
+		rollout.PodsByName[pod.Name], w.Pods = &s.pods[i], append(w.Pods, etcdset.ReadPod(&pod))
+	}
+	rollout.Check(ctx, &w)
+	step, problem := etcdset.DecideLearner(w)
+	if problem.Reason != "" {
+		p.Conditions = append(p.Conditions, phase.Stall(problem.Reason, problem.Message).Conditions()...)
+	}
+	_, err := rollout.Restart(ctx, w, step)
+	return errors.Join(rollout.DryRunErr, err)
 }
 
 func (r *Reconciler) remove(ctx context.Context, s *state) error {

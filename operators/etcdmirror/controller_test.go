@@ -2,6 +2,7 @@ package etcdmirror
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -12,8 +13,13 @@ import (
 	"github.com/prometheus/common/expfmt"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
@@ -24,7 +30,8 @@ const ends = "source: {name: prod}, target: {name: standby}"
 func TestController(t *testing.T) {
 	e := newEnvironment(t)
 	for name, run := range map[string]func(*fixture){
-		"keys": testKeys, "learner": testLearner, "lost": testLostStandby, "rules": testValidation,
+		"keys": testKeys, "learner": testLearner, "lost": testLostStandby, "quota": testLearnerUnderQuota,
+		"drained": testLearnerOnADrainedNode, "rules": testValidation,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -115,6 +122,77 @@ func testLearner(f *fixture) {
 	f.checkDeletedVolumeKeepsItsPod("again")
 	must(t, f.Delete(ctx, f.mirror))
 	f.awaitMembers(1)
+}
+
+func (f *fixture) startLearner() *corev1.Pod {
+	must(f.t, f.create(kind, "dr", fmt.Sprintf(`{%s, learner: {peerURL: "http://%s"}}`, ends, f.peer)))
+	f.await("dr", "InSync", "")
+	f.write("/1")
+	return f.learnerPod()
+}
+
+func (f *fixture) learnerPod() *corev1.Pod {
+	pod := &corev1.Pod{}
+	must(f.t, f.Get(f.t.Context(), client.ObjectKey{Name: "dr-learner-0"}, pod))
+	return pod
+}
+
+// The pod that serves a promotion is smaller than the one that it replaces, but a quota need not have room for both.
+func testLearnerUnderQuota(f *fixture) {
+	t, ctx := f.t, f.t.Context()
+	before := f.startLearner()
+	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Name: "memory"}}
+	must(t, f.Create(ctx, quota))
+	setQuota := func(hard, used string) { // There is no quota controller.
+		quota.Status.Hard = corev1.ResourceList{corev1.ResourceLimitsMemory: resource.MustParse(hard)}
+		quota.Status.Used = corev1.ResourceList{corev1.ResourceLimitsMemory: resource.MustParse(used)}
+		must(t, f.Status().Update(ctx, quota))
+	}
+	setQuota("100Mi", "256Mi")
+	must(t, f.patch("spec: {promote: {}}"))
+	f.await("dr", v1alpha1.FailedCreateReason, "exceeded quota: memory")
+	if now := f.learnerPod(); now.UID != before.UID {
+		t.Fatal("the learner's pod was deleted, although its replacement is rejected")
+	}
+	setQuota("256Mi", "256Mi")
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		if err := f.Get(ctx, client.ObjectKeyFromObject(before), &corev1.Pod{}); !apierrors.IsNotFound(err) {
+			return errors.Join(err, errors.New("the learner's pod is kept, although its replacement would fit"))
+		}
+		return nil
+	})
+	setQuota("256Mi", "0")
+	f.runRestore()
+	f.await("dr", "Promoted", "")
+	f.requirePromoted(1)
+}
+
+// The learner's replacement could not run, and an autoscaler deletes an empty node with its local volumes.
+func testLearnerOnADrainedNode(f *fixture) {
+	t, ctx := f.t, f.t.Context()
+	before := f.startLearner()
+	node, volume := &corev1.Node{}, &corev1.PersistentVolume{}
+	must(t, yaml.Unmarshal([]byte(`{metadata: {name: drained}, spec: {unschedulable: true}}`), node), yaml.Unmarshal([]byte(`
+metadata: {name: drained}
+spec:
+  accessModes: [ReadWriteOnce]
+  capacity: {storage: 1Gi}
+  local: {path: /data}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [drained]}]}]}}`), volume))
+	merge := func(patch string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(patch)) }
+	claim := &corev1.PersistentVolumeClaim{ObjectMeta: meta(f.mirror, workloadName(f.mirror))}
+	must(t, f.Create(ctx, node), f.Create(ctx, volume), f.Patch(ctx, claim, merge(`{"spec": {"volumeName": "drained"}}`)),
+		f.SubResource("binding").Create(ctx, before, &corev1.Binding{Target: corev1.ObjectReference{Name: node.Name}}))
+	f.write("/2")
+	must(t, f.patch("spec: {promote: {}}"))
+	f.await("dr", v1alpha1.UnschedulableReason, "uncordon")
+	if now := f.learnerPod(); now.UID != before.UID || now.DeletionTimestamp != nil {
+		t.Fatal("the learner's pod was deleted")
+	}
+	must(t, f.Patch(ctx, node, merge(`{"spec": {"unschedulable": false}}`)))
+	f.runRestore()
+	f.await("dr", "Promoted", "")
+	f.requirePromoted(2)
 }
 
 // A promotion replaces the learner's pod, which is all that keeps a deleted claim and its data.

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // node stands in for the workload controllers and the kubelet of one namespace. It runs the real etcd-agent and etcd
@@ -65,7 +66,7 @@ func (n *node) wantedPods(ctx context.Context) (map[string]corev1.PodTemplateSpe
 	wanted := map[string]corev1.PodTemplateSpec{}
 	for _, d := range deployments.Items {
 		for i := range *d.Spec.Replicas {
-			wanted[fmt.Sprintf("%s-%s-%d", d.Name, d.Spec.Template.Annotations[templateAnnotation], i)] = d.Spec.Template
+			wanted[fmt.Sprintf("%s-%s-%d", d.Name, d.Spec.Template.Annotations[etcdset.HashAnnotation], i)] = d.Spec.Template
 		}
 	}
 	for _, set := range sets.Items {
@@ -88,8 +89,8 @@ func (n *node) sync(ctx context.Context) error {
 		_, exists[pod.UID] = wanted[pod.Name]
 		delete(wanted, pod.Name)
 		switch {
-		case !exists[pod.UID]:
-			err = errors.Join(err, n.client.Delete(ctx, &pod))
+		case !exists[pod.UID], pod.DeletionTimestamp != nil:
+			err = errors.Join(err, n.client.Delete(ctx, &pod, client.GracePeriodSeconds(0)))
 		case pod.Status.Phase == corev1.PodPending:
 			err = errors.Join(err, n.start(ctx, &pod))
 		}

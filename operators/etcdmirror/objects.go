@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
@@ -20,7 +21,6 @@ const (
 	kind = "EtcdMirror"
 	role = "mirror"
 
-	templateAnnotation   = "metapilot.io/template-hash"
 	defaultReplicas      = 2
 	defaultCheckInterval = time.Hour
 )
@@ -73,7 +73,7 @@ func (s *state) mountAccess(pod *agentrun.Pod, prefix string) agentapi.Etcd {
 func (s *state) template(pod *agentrun.Pod) corev1.PodTemplateSpec {
 	hash := agentrun.Digest(pod.PodSpec, restartingData(s.secretData))
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels(s.Mirror), Annotations: map[string]string{templateAnnotation: hash}},
+		ObjectMeta: metav1.ObjectMeta{Labels: labels(s.Mirror), Annotations: map[string]string{etcdset.HashAnnotation: hash}},
 		Spec:       pod.PodSpec,
 	}
 }

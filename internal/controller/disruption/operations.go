@@ -13,8 +13,7 @@ type Operation string
 // The operations. docs/development/controllers.md describes them.
 const (
 	Rescue          Operation = "Rescue"          // replacing a pod that does not serve
-	Resize          Operation = "Resize"          // replacing a pod that may be serving to change its resources
-	Rollout         Operation = "Rollout"         // restarting etcd members for a new pod template, or ready ones for a size
+	Rollout         Operation = "Rollout"         // restarting etcd members for a new pod template or size
 	Defragmentation Operation = "Defragmentation" // of an etcd member
 	Membership      Operation = "Membership"      // adding, removing or replacing an etcd member
 	Drain           Operation = "Drain"           // moving an etcd member off its node
@@ -54,11 +53,10 @@ var (
 		[]Operation{Hibernation, Upgrade, Rotation, Membership, Defragmentation, Rollout}, drains)
 )
 
-// Table has the rule of each operation. Rollouts and resizes go on during upgrades, rotations and migrations, which
+// Table has the rule of each operation. Rollouts go on during upgrades, rotations and migrations, which
 // need them: a migration's target may need a higher quota.
 var Table = []Rule{
 	{Rescue, []Operation{Restore}},
-	{Resize, []Operation{Restore, Hibernation, Membership, Defragmentation}},
 	{Rollout, []Operation{Restore, Hibernation, Membership, Defragmentation}},
 	{Defragmentation, slices.Concat([]Operation{Restore, Hibernation, Membership, Rollout}, migrations, drains)},
 	// A tenant may need a member to be replaced before it can hibernate, or finish waking.

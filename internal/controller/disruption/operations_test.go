@@ -32,11 +32,11 @@ func TestWhatHasNotStartedBlocksNothing(t *testing.T) {
 
 func TestOnlyABrokenMemberIsRestartedDuringAMembershipChange(t *testing.T) {
 	r, members := Running{}.With(Membership, "x"), []Member{{Name: "a", Outdated: true, Healthy: true}, {Name: "b", Healthy: true}}
-	if got := r.Next(Resize, members); got != (Step{Wait: "waiting for x to end"}) {
+	if got := r.Next(Rollout, members); got != (Step{Wait: "waiting for x to end"}) {
 		t.Errorf("healthy: %+v", got)
 	}
 	members[0].Healthy, members[0].Broken = false, true
-	if got := r.Next(Resize, members); got.Restart != "a" {
+	if got := r.Next(Rollout, members); got.Restart != "a" {
 		t.Errorf("broken: %+v", got)
 	}
 }

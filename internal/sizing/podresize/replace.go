@@ -17,8 +17,9 @@ import (
 // and admission read from caches, and creation times are whole seconds.
 const Propagation = 3 * time.Second
 
-// shortGrace is never 0: a forced deletion would let a second pod start on the volume while the first still runs.
-const shortGrace = client.GracePeriodSeconds(1)
+// ShortGrace is for a pod that has no requests to finish. It is never 0: a forced deletion would let a second pod
+// start on the volume while the first still runs.
+const ShortGrace = client.GracePeriodSeconds(1)
 
 // Replacement describes the pods that a workload is going to create.
 type Replacement struct {
@@ -48,7 +49,7 @@ func Replace(
 		return false, err
 	}
 	if !r.KeepGracePeriod && Assess(pod, r.Container, r.Size, now).Stuck {
-		opts = append(slices.Clip(opts), shortGrace)
+		opts = append(slices.Clip(opts), ShortGrace)
 	}
 	return remove(ctx, c, pod, opts...)
 }
@@ -95,13 +96,13 @@ func Expedite(ctx context.Context, c client.Client, pod *corev1.Pod, r Replaceme
 	if r.KeepGracePeriod || !canShortenGrace(pod) || !undersized || wait > 0 || !waitsForOldPod(r.Owner) {
 		return nil
 	}
-	_, err := remove(ctx, c, pod, shortGrace)
+	_, err := remove(ctx, c, pod, ShortGrace)
 	return err
 }
 
 func canShortenGrace(pod *corev1.Pod) bool {
 	grace := pod.DeletionGracePeriodSeconds
-	if pod.DeletionTimestamp.IsZero() || grace == nil || *grace <= int64(shortGrace) {
+	if pod.DeletionTimestamp.IsZero() || grace == nil || *grace <= int64(ShortGrace) {
 		return false
 	}
 	since, _ := unreadySince(pod)

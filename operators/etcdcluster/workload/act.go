@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -30,7 +29,7 @@ func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (errs 
 
 // applier returns an Applier that detects drift against the cache, and for the StatefulSet against the observed copy.
 func (r *Reconciler) applier(cache client.Client, live *liveSet) apply.Applier {
-	return apply.Applier{Client: observedSet{cache, live.statefulSet}, Owner: fieldManager, History: r.writes.Of(live.cluster)}
+	return apply.Applier{Client: observedSet{cache, live.StatefulSet}, Owner: fieldManager, History: r.writes.Of(live.Cluster)}
 }
 
 // observedSet is a client that returns the StatefulSet as the plan saw it, so a later resize is not reverted as drift.
@@ -56,8 +55,8 @@ func (c observedSet) Apply(ctx context.Context, config runtime.ApplyConfiguratio
 	return c.Client.Apply(ctx, config, opts...)
 }
 
-// applyAndRestart applies the objects, then restarts a member. Any error, except on the PDB, skips the restart.
-// So does a failed dry run, but the objects are applied: a hibernation or restore must not wait for a webhook on pods.
+// applyAndRestart applies the objects, then restarts a member. Any error, except on the PDB, skips the restart, unless
+// that is a rescue. After a failed dry run the objects are applied: a hibernation or restore must not wait for a webhook on pods.
 func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, live *liveSet, objects []metav1.Object, step disruption.Step) (errs error) {
 	for _, o := range objects {
 		var err error
@@ -66,13 +65,10 @@ func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, l
 		} else {
 			_, err = r.applier(cache, live).Apply(ctx, o.(client.Object))
 		}
-		if _, isBudget := o.(*policyv1.PodDisruptionBudget); err != nil && !isBudget {
+		if _, isBudget := o.(*policyv1.PodDisruptionBudget); err != nil && !isBudget && !live.NeedsRescue(step.Restart) {
 			step = disruption.Step{}
 		}
 		errs = errors.Join(errs, err)
-	}
-	if step.Restart == "" || live.dryRunErr != nil {
-		return errs
 	}
 	return errors.Join(errs, r.restart(ctx, live, step))
 }
@@ -80,26 +76,20 @@ func (r *Reconciler) applyAndRestart(ctx context.Context, cache client.Client, l
 // restart deletes a member's pod. For a ready one, status.rollingOut must be stored first, just as the membership
 // controller stores status.disruption before it acts. Both are on one object, so one of the two sees the other.
 func (r *Reconciler) restart(ctx context.Context, live *liveSet, step disruption.Step) error {
-	pod := live.podsByName[step.Restart]
-	if nodefit.IsPodReady(pod) && !live.cluster.Status.RollingOut {
+	if pod := live.PodsByName[step.Restart]; pod == nil || nodefit.IsPodReady(pod) && !live.Cluster.Status.RollingOut {
 		return nil
 	}
-	if step.MoveLeader {
-		if err := live.access.HandOver(ctx, member.EndpointOf(pod)); err != nil {
-			return fmt.Errorf("moving the leadership away from %s: %w", pod.Name, err)
-		}
+	restarted, err := live.Restart(ctx, live.Workload, step)
+	if restarted {
+		r.Recorder.Eventf(live.Cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
+			"Restarting %s for a new pod template or size", step.Restart)
 	}
-	if err := member.Restart(ctx, r.Client, r.Direct, pod); err != nil {
-		return err
-	}
-	r.Recorder.Eventf(live.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
-		"Restarting %s for a new pod template or size", step.Restart)
-	return nil
+	return err
 }
 
 // startPreflight creates the pod that tries a new template. If admission refuses it, Create returns that error.
 func (r *Reconciler) startPreflight(ctx context.Context, live *liveSet, pod *corev1.Pod) error {
-	if _, err := member.AdmitPreflight(ctx, r.Client, pod, live.replacement.Size); err != nil {
+	if _, err := member.AdmitPreflight(ctx, r.Client, pod, live.Replacement.Size); err != nil {
 		return err
 	}
 	return agentrun.Create(ctx, r.Client, pod)

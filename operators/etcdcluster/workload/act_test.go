@@ -13,12 +13,13 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 func TestUpdateDoesNotRecreateAStatefulSetThatWasDeletedMeanwhile(t *testing.T) {
 	c, err := client.New(testenv.Start(t, testenv.Options{}).Config, client.Options{})
 	require.NoError(t, err)
-	r, live := &Reconciler{Client: c}, &liveSet{cluster: &v1alpha1.EtcdCluster{}}
+	r, live := &Reconciler{Client: c}, &liveSet{Workload: etcdset.Workload{Cluster: &v1alpha1.EtcdCluster{}}}
 	meta := metav1.ObjectMeta{Namespace: "default", Name: "db", Labels: map[string]string{"app": "db"}}
 	deploy := func(image string) error {
 		set := &appsv1.StatefulSet{ObjectMeta: meta}
@@ -27,12 +28,12 @@ func TestUpdateDoesNotRecreateAStatefulSetThatWasDeletedMeanwhile(t *testing.T) 
 		return r.applyAndRestart(t.Context(), c, live, []metav1.Object{set}, disruption.Step{})
 	}
 	require.NoError(t, deploy("etcd:1"))
-	live.statefulSet = &appsv1.StatefulSet{ObjectMeta: meta}
-	key := client.ObjectKeyFromObject(live.statefulSet)
-	require.NoError(t, c.Get(t.Context(), key, live.statefulSet))
+	live.StatefulSet = &appsv1.StatefulSet{ObjectMeta: meta}
+	key := client.ObjectKeyFromObject(live.StatefulSet)
+	require.NoError(t, c.Get(t.Context(), key, live.StatefulSet))
 	require.NoError(t, deploy("etcd:2"))
 
-	require.NoError(t, c.Delete(t.Context(), live.statefulSet))
+	require.NoError(t, c.Delete(t.Context(), live.StatefulSet))
 	if err := deploy("etcd:3"); !apierrors.IsConflict(err) {
 		t.Errorf("got %v, want a conflict", err)
 	}

@@ -21,7 +21,7 @@ import (
 const endpointsKey = "endpoints"
 
 func (s *snapshot) readCertificates() {
-	s.Certificates = map[string]plan.Certificate{}
+	s.observed.Certificates = map[string]plan.Certificate{}
 	for _, name := range plan.CASecrets(s.Cluster) {
 		s.readCertificate(name, name)
 	}
@@ -49,7 +49,7 @@ func (s *snapshot) readCertificate(name, signer string) {
 	if err != nil {
 		c.Invalid = err.Error()
 	}
-	s.Certificates[name] = c
+	s.observed.Certificates[name] = c
 }
 
 func (s *snapshot) verify(secret *corev1.Secret, signer string) error {

@@ -64,14 +64,19 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 func (r *Reconciler) decideAndAct(ctx context.Context, s *snapshot) (result outcome, recheck time.Duration, err error) {
-	r.observeRollout(ctx, s)
-	p := plan.Decide(s.Observed, r.Config)
-	result = outcome{condition: p.Condition, rollingOut: s.rollingOut}
+	if s.StatefulSet != nil && len(s.conflicts) == 0 {
+		etcd := s.StatefulSet.Spec.Template.Spec.Containers[0]
+		s.Replacement.Container, s.Replacement.Size = etcd.Name, etcd.Resources
+		recheck = s.checkRestarts(ctx)
+		result.rollingOut = len(s.Outdated()) > 0
+	}
+	p := plan.Decide(s.planInput(), r.Config)
+	result.condition = p.Condition
 	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
 		result.bootstrapped, result.historyDigest = p.Bootstrapped, p.HistoryDigest
 		err = r.issueAndApply(ctx, s, p)
 	}
-	return result, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(s.dryRunErr, err)
+	return result, podresize.Sooner(recheck, p.Recheck), errors.Join(s.DryRunErr, err)
 }
 
 func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (errs error) {
@@ -87,7 +92,7 @@ func (r *Reconciler) issueAndApply(ctx context.Context, s *snapshot, p plan.Plan
 			errs, p.Restart = errors.Join(errs, err), disruption.Step{}
 		}
 	}
-	return errors.Join(errs, r.adoptCertificates(ctx, s), r.applyAndRestart(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
+	return errors.Join(errs, r.adoptCertificates(ctx, s), r.applyAndRestart(ctx, r.Cache, s.liveSet, p.Apply, p.Restart))
 }
 
 // standaloneCluster returns the EtcdCluster if it has spec.managed, or nil. It bypasses the cache to see status.lock.

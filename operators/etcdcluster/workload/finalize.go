@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
@@ -74,10 +73,9 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
 
 // deleteRoutes deletes the gateway's configuration once the data is gone. Garbage collection may be too late for that.
 func (r *Reconciler) deleteRoutes(ctx context.Context, s *snapshot) error {
-	key := client.ObjectKey{Namespace: s.Cluster.Namespace, Name: tenantplan.EtcdGatewayName(plan.Names(s.Cluster))}
-	routes, err := agentrun.Find[corev1.ConfigMap](ctx, r.Direct, key)
-	if routes == nil || !s.trackOwnership(routes) {
-		return err
+	routes := &corev1.ConfigMap{}
+	if !s.read(ctx, tenantplan.EtcdGatewayName(s.names), routes) {
+		return s.readErr
 	}
 	return client.IgnoreNotFound(r.Client.Delete(ctx, routes, client.Preconditions{UID: &routes.UID}))
 }

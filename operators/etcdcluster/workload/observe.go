@@ -5,84 +5,62 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
-	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
-// snapshot is the input of a standalone cluster's plan, with the objects that it was made from.
+// snapshot is a standalone cluster.
 type snapshot struct {
-	plan.Observed
-	liveSet
+	*liveSet
 
-	secrets       map[string]*corev1.Secret
-	rollingOut    bool
-	resizeRecheck time.Duration
+	// observed is the input of the plan, but for what liveSet has. See planInput.
+	observed plan.Observed
+	secrets  map[string]*corev1.Secret
 }
 
 // readObjects reads, from the API server, every object that has one of the cluster's names.
 func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) (*snapshot, error) {
-	s := &snapshot{secrets: map[string]*corev1.Secret{}, liveSet: liveSet{cluster: ec, podsByName: map[string]*corev1.Pod{}}}
-	s.Cluster, s.Now, s.RetryToken = ec, r.Clock.Now(), ec.Annotations[fluxmeta.ReconcileRequestAnnotation]
-	var errs error
-	read := func(name string, into client.Object) bool {
-		err := r.Direct.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: name}, into)
-		errs = errors.Join(errs, client.IgnoreNotFound(err))
-		return err == nil && s.trackOwnership(into)
+	s := &snapshot{liveSet: r.newLiveSet(ec, plan.Names(ec), r.Direct), secrets: map[string]*corev1.Secret{}}
+	s.Spec.Meta, s.Claims = ec.ObjectMeta, &etcdset.Claims{}
+	s.readWorkload(ctx)
+	if pod := new(corev1.Pod); s.read(ctx, s.names.PreflightPod(), pod) {
+		s.observed.Preflight = pod
 	}
-	names := plan.Names(ec)
-	if set := new(appsv1.StatefulSet); read(ec.Name, set) {
-		s.StatefulSet, s.statefulSet = set, set
-	}
-	var bootstrap corev1.ConfigMap
-	s.Bootstrap = read(names.BootstrapConfigMap(), &bootstrap)
-	s.Budget = read(ec.Name, &policyv1.PodDisruptionBudget{})
-	if pod := new(corev1.Pod); read(names.PreflightPod(), pod) {
-		s.Preflight = pod
-	}
-	read(names.JoinConfigMap(), &corev1.ConfigMap{}) // Like the client Service, it is read only for trackOwnership.
-	if service := new(corev1.Service); read(ec.Name, service) {
-		s.SavedHistory = etcdset.ReadHistory(service.Annotations)
-	}
-	read(plan.ClientService(ec), &corev1.Service{})
+	s.read(ctx, plan.ClientService(ec), &corev1.Service{})
 	for i := range int32(etcdnames.MaxMembers) {
-		if pod := new(corev1.Pod); read(names.PodName(i), pod) {
-			s.podsByName[pod.Name], s.Pods = pod, append(s.Pods, etcdset.ReadPod(pod))
+		if pod := new(corev1.Pod); s.read(ctx, s.names.PodName(i), pod) {
+			s.addPod(pod)
 		}
-		if claim := new(corev1.PersistentVolumeClaim); read(names.ClaimName(i), claim) {
+		if claim := new(corev1.PersistentVolumeClaim); s.read(ctx, s.names.ClaimName(i), claim) {
 			s.addClaim(i, claim)
+			s.observed.Claims, s.observed.ClaimTimes[i] = append(s.observed.Claims, i), claim.CreationTimestamp.Time
 		}
 	}
 	for _, name := range r.secretNames(ec) {
-		if secret := new(corev1.Secret); read(name, secret) {
+		if secret := new(corev1.Secret); s.read(ctx, name, secret) {
 			s.secrets[name] = secret
 		}
 	}
-	// A new cluster has new CAs. Like the volumes, they remain if the EtcdCluster is recreated while its members start.
-	peerCA := cmp.Or(s.secrets[names.PeerCASecret()], &corev1.Secret{})
-	s.ClusterToken = cmp.Or(bootstrap.Data[etcdnames.ClusterTokenKey], string(peerCA.UID))
-	return s, errs
+	return s, s.readErr
 }
 
-func (s *snapshot) addClaim(ordinal int32, claim *corev1.PersistentVolumeClaim) {
-	s.Claims, s.ClaimTimes[ordinal] = append(s.Claims, ordinal), claim.CreationTimestamp.Time
-	s.ClaimLocked = s.ClaimLocked || etcdset.ReadSavedLock(claim) != nil
-	if !claim.DeletionTimestamp.IsZero() {
-		s.DeletedClaims = append(s.DeletedClaims, plan.Names(s.Cluster).PodName(ordinal))
-	}
+func (s *snapshot) planInput() plan.Observed {
+	o := s.observed
+	o.Cluster, o.Now, o.RetryToken, o.Conflicts = s.Cluster, s.Now, s.Cluster.Annotations[fluxmeta.ReconcileRequestAnnotation], s.conflicts
+	o.StatefulSet, o.SavedHistory, o.Bootstrap, o.Budget = s.StatefulSet, s.SavedHistory, s.Bootstrapping, s.HasBudget
+	o.Pods, o.Refusal, o.ClaimLocked, o.DeletedClaims = s.Pods, s.Refusal, s.Claims.Locked, s.DeletedClaims
+	// A new cluster has new CAs. Like the volumes, they remain if the EtcdCluster is recreated while its members start.
+	o.ClusterToken = cmp.Or(s.ClusterToken, string(cmp.Or(s.secrets[s.names.PeerCASecret()], &corev1.Secret{}).UID))
+	return o
 }
 
 // secretNames lists the cluster's Secrets in deletion order. The CAs go last, as they show that the cluster had data.
@@ -96,20 +74,9 @@ func (r *Reconciler) secretNames(ec *v1alpha1.EtcdCluster) (names []string) {
 	return append(names, plan.CASecrets(ec)...)
 }
 
-// trackOwnership reports whether an object has the cluster's labels, and records it as its own or as a conflict.
-func (s *snapshot) trackOwnership(o client.Object) bool {
-	labels := o.GetLabels()
-	if labels[v1alpha1.EtcdClusterLabel] != s.Cluster.Name || labels[v1alpha1.TenantLabel] != "" {
-		s.Conflicts = append(s.Conflicts, reflect.TypeOf(o).Elem().Name()+" "+o.GetName())
-		return false
-	}
-	s.objects = append(s.objects, o)
-	return true
-}
-
 func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster) (*snapshot, error) {
 	s, err := r.readObjects(ctx, ec)
-	if err != nil || len(s.Conflicts) > 0 {
+	if err != nil || len(s.conflicts) > 0 {
 		return s, err
 	}
 	s.readCertificates()
@@ -117,11 +84,11 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster) (*sn
 }
 
 func (r *Reconciler) readPullSecrets(ctx context.Context, s *snapshot) error {
-	s.PullSecrets = map[types.NamespacedName]*corev1.Secret{}
+	s.observed.PullSecrets = map[types.NamespacedName]*corev1.Secret{}
 	for _, key := range r.Config.PullSecrets {
 		source := &corev1.Secret{}
 		if err := r.Direct.Get(ctx, key, source); err == nil {
-			s.PullSecrets[key] = source
+			s.observed.PullSecrets[key] = source
 		} else if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("reading image pull secret %s: %w", key, err)
 		}
@@ -131,7 +98,7 @@ func (r *Reconciler) readPullSecrets(ctx context.Context, s *snapshot) error {
 
 // findEarlierData looks for a backup or routed clients of a cluster without certificates, which then must not start empty.
 func (r *Reconciler) findEarlierData(ctx context.Context, s *snapshot) error {
-	if len(s.Certificates) > 0 {
+	if len(s.observed.Certificates) > 0 {
 		return nil
 	}
 	var backups v1alpha1.EtcdBackupList
@@ -140,29 +107,11 @@ func (r *Reconciler) findEarlierData(ctx context.Context, s *snapshot) error {
 	}
 	for _, b := range backups.Items {
 		if b.Spec.ClusterRef.Name == s.Cluster.Name && b.Status.LastSnapshot != nil {
-			s.Backup = b.Name
+			s.observed.Backup = b.Name
 		}
 	}
 	tenant, tenantErr := r.tenantServedBy(ctx, s.Cluster)
 	route, routeErr := etcdgateway.FindRouteTo(ctx, r.Cache, s.Cluster)
-	s.RoutedFrom = cmp.Or(tenant, route)
+	s.observed.RoutedFrom = cmp.Or(tenant, route)
 	return errors.Join(tenantErr, routeErr)
-}
-
-// observeRollout finds the pods that need a restart: those that are outdated, or cannot be resized in place.
-func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) {
-	if s.statefulSet == nil || len(s.Conflicts) > 0 || len(s.statefulSet.Spec.Template.Spec.Containers) == 0 {
-		return
-	}
-	etcd := s.statefulSet.Spec.Template.Spec.Containers[0]
-	s.replacement = podresize.Replacement{Owner: s.statefulSet, Container: etcd.Name, Size: etcd.Resources}
-	for i := range s.Pods {
-		if pod := &s.Pods[i]; etcdset.IsScaled(s.statefulSet) {
-			progress := podresize.Assess(s.podsByName[pod.Name], etcd.Name, etcd.Resources, s.Now)
-			pod.NeedsResize, pod.Stuck = progress.Step == podresize.Recreate, progress.Stuck
-			s.resizeRecheck = podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
-		}
-	}
-	s.rollingOut = len(etcdset.Workload{Deployed: etcdset.ReadDeployed(s.statefulSet), Pods: s.Pods}.Outdated()) > 0
-	s.Refusal = r.probeAndCheckAdmission(ctx, &s.liveSet, s.Pods)
 }

@@ -3,6 +3,7 @@ package workload
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -22,8 +23,8 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	if t == nil {
 		return waitForTenant(err)
 	}
-	if p := etcdset.Decide(t.Workload); r.changesNothing(ctx, t, p) {
-		return reconcile.Result{RequeueAfter: p.Problem.Recheck()}, nil
+	if recheck, idle := r.changesNothing(ctx, t); idle {
+		return reconcile.Result{RequeueAfter: recheck}, nil
 	}
 	if t, err = r.readTenant(ctx, r.Direct, request.NamespacedName); t == nil {
 		return waitForTenant(err)
@@ -34,15 +35,19 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	if t.Spec.Delete {
 		return r.deleteDedicated(ctx, t)
 	}
+	t.checkRestarts(ctx) // An outdated pod is polled anyway.
+	if t.frozen {
+		return reconcile.Result{RequeueAfter: unresolvedInterval}, errors.Join(t.DryRunErr, r.restart(ctx, t.liveSet, t.NextRescue()))
+	}
 	p, dryRunErr := r.decideForTenant(ctx, t)
 	o := t.outcome(p)
 	err = r.remove(ctx, p.Remove)
 	if err != nil && t.Bootstrapping { // The bootstrap ConfigMap may still exist, so a member could start without data.
 		o.bootstrapped, o.historyDigest = false, ""
 	} else {
-		err = errors.Join(err, r.applyAndRestart(ctx, r.Client, &t.liveSet, p.Apply, p.Restart))
+		err = errors.Join(err, r.applyAndRestart(ctx, r.Client, t.liveSet, p.Apply, p.Restart))
 	}
-	return r.reportAndRequeue(ctx, t.cluster, o, p.Problem.Recheck(), errors.Join(dryRunErr, err))
+	return r.reportAndRequeue(ctx, t.Cluster, o, p.Problem.Recheck(), errors.Join(dryRunErr, err))
 }
 
 // waitForTenant polls while the tenant or its namespace is not found, because namespaces are not watched.
@@ -60,30 +65,32 @@ func (t *tenantEtcd) outcome(p etcdset.Plan) outcome {
 	}
 }
 
-func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd, p etcdset.Plan) bool {
+// changesNothing reports whether a reconcile would write nothing, and then when to check again.
+func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd) (recheck time.Duration, _ bool) {
+	if t.frozen {
+		return 0, !slices.ContainsFunc(t.Pods, func(p etcdset.Pod) bool { return p.NeedsResize && !p.Ready })
+	}
+	p := etcdset.Decide(t.Workload)
 	if t.Spec.Delete || p.Preflight != nil || len(p.Remove)+len(t.Outdated())+len(t.MissingPods()) > 0 {
-		return false
+		return 0, false
 	}
 	for _, o := range p.Apply {
-		if !r.applier(r.Client, &t.liveSet).IsApplied(ctx, o.(client.Object)) {
-			return false
+		if !r.applier(r.Client, t.liveSet).IsApplied(ctx, o.(client.Object)) {
+			return 0, false
 		}
 	}
-	next := t.cluster.Status.DeepCopy()
-	t.outcome(p).store(next, t.cluster.Generation, t.Now)
-	return equality.Semantic.DeepEqual(next, &t.cluster.Status)
+	next := t.Cluster.Status.DeepCopy()
+	t.outcome(p).store(next, t.Cluster.Generation, t.Now)
+	return p.Problem.Recheck(), equality.Semantic.DeepEqual(next, &t.Cluster.Status)
 }
 
 // decideForTenant returns a plan whose Apply includes the preflight pod. The plan is valid even if a dry run fails.
 func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcdset.Plan, err error) {
-	if t.statefulSet != nil {
-		t.Refusal = r.probeAndCheckAdmission(ctx, &t.liveSet, t.Pods)
-	}
 	p = etcdset.Decide(t.Workload)
-	if t.dryRunErr != nil || p.Preflight == nil {
-		return p, t.dryRunErr
+	if t.DryRunErr != nil || p.Preflight == nil {
+		return p, t.DryRunErr
 	}
-	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, p.Preflight, t.replacement.Size)
+	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, p.Preflight, t.Replacement.Size)
 	if t.PreflightRefusal != "" {
 		return etcdset.Decide(t.Workload), nil
 	}
@@ -95,10 +102,10 @@ func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcd
 
 // deleteDedicated deletes a dedicated etcd and its volumes once a split is undone. The tenant deletes the EtcdCluster.
 func (r *Reconciler) deleteDedicated(ctx context.Context, t *tenantEtcd) (reconcile.Result, error) {
-	_, err := member.DeleteCluster(ctx, r.Client, t.statefulSet, t.objects)
+	_, err := member.DeleteCluster(ctx, r.Client, t.StatefulSet, t.objects)
 	reason, message := etcdset.DeletedReason, "the members and their volumes are deleted"
-	if err != nil || t.statefulSet != nil || len(t.Pods) > 0 || t.Claims.Count > 0 {
+	if err != nil || t.StatefulSet != nil || len(t.Pods) > 0 || t.Claims.Count > 0 {
 		reason, message = etcdset.ProgressingReason, "deleting the members and their volumes"
 	}
-	return reconcile.Result{RequeueAfter: deletionInterval}, errors.Join(err, r.reportProblem(ctx, t.cluster, reason, message))
+	return reconcile.Result{RequeueAfter: deletionInterval}, errors.Join(err, r.reportProblem(ctx, t.Cluster, reason, message))
 }

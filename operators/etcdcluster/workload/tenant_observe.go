@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,12 +23,12 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// tenantEtcd is the input of etcdset.Decide for one etcd of a tenant, with the objects that it was read from.
+// tenantEtcd is one etcd of a tenant.
 type tenantEtcd struct {
-	etcdset.Workload
-	liveSet
+	*liveSet
 
-	names etcdnames.Cluster
+	// frozen is true while the tenant is paused, or its stored Spec is out of date. Members are then only rescued.
+	frozen bool
 }
 
 // isPaused reports whether Cluster API has paused a tenant, so that its objects can be moved.
@@ -45,72 +44,55 @@ func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key c
 		return nil, err
 	}
 	target, err := etcdaccess.Resolve(ctx, reader, ec)
-	if err != nil || isPaused(target.Tenant) {
+	if err != nil {
 		return nil, err
 	}
-	t := &tenantEtcd{names: target.Cluster, liveSet: liveSet{cluster: ec, podsByName: map[string]*corev1.Pod{}}}
-	t.Now, t.Cluster, t.Tenant = r.Clock.Now(), ec, target.Tenant
-	if current, err := t.readSpec(ctx, reader); !current || err != nil {
+	t := &tenantEtcd{liveSet: r.newLiveSet(ec, target.Cluster, reader)}
+	t.Tenant = target.Tenant
+	current, specErr := t.readSpec(ctx)
+	t.readWorkload(ctx)
+	if err := errors.Join(specErr, t.readErr, t.readPods(ctx)); err != nil {
 		return nil, err
 	}
-	if err := t.readObjects(ctx, reader); err != nil || !t.Spec.Fits(t.Deployed) {
-		return nil, err
+	t.frozen = !current || !t.Spec.Fits(t.Deployed) || isPaused(t.Tenant)
+	if t.frozen {
+		t.Spec = etcdset.Spec{Meta: metav1.ObjectMeta{Namespace: t.names.Namespace, Name: t.names.Name}}
 	}
 	return t, nil
 }
 
-func (t *tenantEtcd) key(name string) client.ObjectKey {
-	return client.ObjectKey{Namespace: t.names.Namespace, Name: name}
-}
-
 // readSpec loads the desired state that the tenant's controller stores in a ConfigMap, and reports if it is up to date.
-func (t *tenantEtcd) readSpec(ctx context.Context, reader client.Reader) (current bool, err error) {
+func (t *tenantEtcd) readSpec(ctx context.Context) (current bool, err error) {
 	var stored corev1.ConfigMap
 	var namespace corev1.Namespace
-	err = errors.Join(client.IgnoreNotFound(reader.Get(ctx, t.key(t.names.WorkloadConfigMap()), &stored)),
-		reader.Get(ctx, client.ObjectKey{Name: t.names.Namespace}, &namespace))
-	resource := t.cluster.Spec.Tenant.Resource
-	t.Spec, current = etcdset.ReadSpec(&stored, t.cluster, t.Tenant)
+	key := client.ObjectKey{Namespace: t.names.Namespace, Name: t.names.WorkloadConfigMap()}
+	err = errors.Join(client.IgnoreNotFound(t.reader.Get(ctx, key, &stored)),
+		t.reader.Get(ctx, client.ObjectKey{Name: t.names.Namespace}, &namespace))
+	resource := t.Cluster.Spec.Tenant.Resource
+	t.Spec, current = etcdset.ReadSpec(&stored, t.Cluster, t.Tenant)
 	t.HadData = !tenantplan.MayBootstrap(t.Tenant, resource)
-	t.replacement = podresize.Replacement{
+	t.Replacement = podresize.Replacement{
 		Container: t.names.Name, SizedByAdmission: true,
 		Size: tenantplan.ReadStoredSizes(namespace.Annotations)[t.names.Name].Size.Requirements(),
 	}
 	return current && namespace.DeletionTimestamp.IsZero() && t.Spec.Delete == t.Tenant.DedicatedEtcdStatus(resource).Removing, err
 }
 
-func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (errs error) {
-	read := func(name string, into client.Object) bool {
-		err := reader.Get(ctx, t.key(name), into)
-		if err == nil {
-			t.objects = append(t.objects, into)
-		}
-		errs = errors.Join(errs, client.IgnoreNotFound(err))
-		return err == nil
-	}
-	if set := new(appsv1.StatefulSet); read(t.names.Name, set) {
-		t.statefulSet, t.Deployed, t.replacement.Owner = set, etcdset.ReadDeployed(set), set
-	}
-	if service := new(corev1.Service); read(t.names.Name, service) {
-		t.SavedHistory = etcdset.ReadHistory(service.Annotations)
-	}
-	t.Bootstrapping = read(t.names.BootstrapConfigMap(), &corev1.ConfigMap{})
-	t.HasBudget = read(t.names.Name, &policyv1.PodDisruptionBudget{})
-	read(t.names.JoinConfigMap(), &corev1.ConfigMap{}) // This adds it to the objects that are deleted with the cluster.
+func (t *tenantEtcd) readPods(ctx context.Context) error {
 	var pods corev1.PodList
-	if err := reader.List(ctx, &pods, client.InNamespace(t.names.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+	if err := t.reader.List(ctx, &pods, client.InNamespace(t.names.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return err
 	}
 	slices.SortFunc(pods.Items, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		if _, isMember := t.names.Ordinal(pod.Name); isMember {
-			t.podsByName[pod.Name], t.Pods = pod, append(t.Pods, etcdset.ReadPod(pod))
+			t.addPod(pod)
 		} else if pod.Labels[etcdset.PreflightLabel] == t.names.Name { // Earlier releases gave it another name.
 			t.Preflight = etcdset.ReadPreflight(pod)
 		}
 	}
-	return errs
+	return nil
 }
 
 // readClaims reads the members' PVCs, and patches in any missing annotations that protect them from GitOps pruning.
@@ -126,12 +108,8 @@ func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 		if !ours || ordinal >= etcdnames.MaxMembers {
 			continue
 		}
-		t.Claims.Add(ordinal, claim.CreationTimestamp.Time)
-		t.Claims.Locked = t.Claims.Locked || etcdset.ReadSavedLock(claim) != nil
+		t.addClaim(ordinal, claim)
 		t.objects = append(t.objects, claim)
-		if !claim.DeletionTimestamp.IsZero() {
-			t.DeletedClaims = append(t.DeletedClaims, t.names.PodName(ordinal))
-		}
 		r.annotate(ctx, claim, t.Spec.Meta.Annotations)
 	}
 	return nil

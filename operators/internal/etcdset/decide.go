@@ -2,7 +2,6 @@ package etcdset
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -130,34 +129,4 @@ func (w Workload) minAvailable() int32 {
 		return quorum
 	}
 	return 0
-}
-
-// nextRestart picks the member to restart, once the StatefulSet has the template with this hash. With changesSoon,
-// another template is about to follow, so only a broken or stuck member is restarted, and no healthy one restarts twice.
-func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
-	if w.Deployed.Hash != hash || w.Deployed.Unobserved || w.Refusal != "" {
-		return disruption.Step{}
-	}
-	if len(w.Pods) == 1 && w.Pods[0].Pinned {
-		return disruption.Step{Wait: "keeping " + w.Pods[0].Name + ", because it is the only member, and its volume is local to a " +
-			"node that takes no new pods; uncordon or untaint the node, or empty it with metapilot nodes drain"}
-	}
-	members, running := w.members(), disruption.Of(w.Tenant, w.Cluster)
-	if toRescue := slices.DeleteFunc(running.MembersToRescue(members, true), w.isLeftToRollout); len(toRescue) > 0 {
-		return disruption.Step{Restart: toRescue[0]}
-	}
-	next := running.Next(disruption.Rollout, members)
-	switch {
-	case slices.Contains(w.DeletedClaims, next.Restart):
-		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
-	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
-		return disruption.Step{}
-	}
-	return next
-}
-
-// isLeftToRollout reports whether a member that does not serve is restarted in the usual order. Only a stuck one goes
-// ahead, and not if its volume is being deleted.
-func (w Workload) isLeftToRollout(name string) bool {
-	return slices.Contains(w.DeletedClaims, name) || !slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == name && p.Stuck })
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
-// IsPinned reports whether a restart would stop a cluster for good: the pod is its only member, and has a local volume
+// isPinned reports whether a restart would stop a cluster for good: the pod is its only member, and has a local volume
 // on a node that takes no new pods. A NodeOperation can let the new pod pass a cordon. An unready pod counts
 // too: its replacement would not run either, and a tool that takes the node for empty deletes the volume with it.
-func IsPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
+func isPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
 	if etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || pod.DeletionTimestamp != nil {
 		return false, nil
 	}
@@ -32,6 +32,13 @@ func IsPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdClu
 	return nodefit.IsLocalVolume(volume), client.IgnoreNotFound(err)
 }
 
+// claimKey names the PVC with a pod's data.
 func claimKey(pod *corev1.Pod) client.ObjectKey {
-	return client.ObjectKey{Namespace: pod.Namespace, Name: etcdnames.DataVolume + "-" + pod.Name}
+	key := client.ObjectKey{Namespace: pod.Namespace, Name: etcdnames.DataVolume + "-" + pod.Name}
+	for _, volume := range pod.Spec.Volumes {
+		if volume.Name == etcdnames.DataVolume && volume.PersistentVolumeClaim != nil {
+			key.Name = volume.PersistentVolumeClaim.ClaimName // That of a learner is not from a claim template.
+		}
+	}
+	return key
 }

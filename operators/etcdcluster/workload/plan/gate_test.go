@@ -17,3 +17,12 @@ func TestRolloutFollowsTheGate(t *testing.T) {
 		return Decide(o, config).Restart.Restart != ""
 	}, disruption.Hibernation) // A standalone cluster takes part in a hibernation only once it is stopped.
 }
+
+func TestRescueFollowsTheGate(t *testing.T) {
+	gatetest.Check(t, disruption.Rescue, func(begin gatetest.Begin) bool {
+		o := running("v3.6.14")
+		o.Pods[1].Ready, o.Pods[1].Running, o.Pods[1].NeedsResize = false, false, true
+		begin(&v1alpha1.TenantCluster{}, o.Cluster)
+		return Decide(o, config).Restart.Restart != ""
+	})
+}

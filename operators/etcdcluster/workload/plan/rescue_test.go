@@ -4,10 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-func TestStuckMembersAreRestartedWithoutCostingQuorum(t *testing.T) {
+func TestMembersAreResizedWithoutCostingQuorum(t *testing.T) {
 	for states, want := range map[string]string{
 		"ready stuck ready":   "db-1",
 		"stuck unready ready": "",
@@ -15,6 +17,14 @@ func TestStuckMembersAreRestartedWithoutCostingQuorum(t *testing.T) {
 		"unready stuck stuck": "db-1",
 		"ending stuck stuck":  "",
 		"ready stuck learner": "",
+		// A crashed member does not vote, so it waits for no other.
+		"ending crashed crashed": "db-1",
+		"unready ready crashed":  "db-2",
+		// A doubtful member runs, but may lack its size. It may still vote.
+		"ready doubtful ready":    "db-1",
+		"doubtful doubtful ready": "",
+		"doubtful ready unready":  "",
+		"doubtful ending ready":   "",
 	} {
 		o := running("v3.6.14")
 		for i, state := range strings.Fields(states) {
@@ -23,7 +33,9 @@ func TestStuckMembersAreRestartedWithoutCostingQuorum(t *testing.T) {
 			if state == "learner" {
 				o.Cluster.Status.Members = []v1alpha1.EtcdMember{{Name: pod.Name, Role: "Learner"}}
 			}
-			pod.NeedsResize, pod.Stuck = state == "stuck", state == "stuck"
+			pod.Running, pod.Since = state != "crashed", o.Now
+			pod.NeedsResize, pod.Stuck = state == "stuck" || state == "crashed" || state == "doubtful", state == "stuck"
+			o.Members[pod.Name] = Member{Healthy: state == "ready"}
 		}
 		if got := Decide(o, config).Restart; got.Restart != want {
 			t.Errorf("%s: got %+v, want a restart of %q", states, got, want)
@@ -55,5 +67,18 @@ func TestAStuckMemberIsKeptWhileItIsPinned(t *testing.T) {
 	pod.Pinned = true
 	if got := Decide(o, config).Restart; got.Restart != "" || !strings.Contains(got.Wait, "uncordon") {
 		t.Errorf("got %+v, want the pinned member to stay", got)
+	}
+}
+
+func TestARescueWaitsForNoTemplate(t *testing.T) {
+	o := running("v3.6.8")
+	o.Cluster.Spec.Managed.Resources.Limits.Memory = new(resource.MustParse("1Gi"))
+	o.Pods[1].Ready, o.Pods[1].Running, o.Pods[1].NeedsResize = false, false, true
+	if got := Decide(o, config).Restart; got.Restart != "db-1" {
+		t.Errorf("got %+v, want a restart of db-1", got)
+	}
+	o.Refusal = "exceeded quota"
+	if got := Decide(o, config).Restart; got.Restart != "" {
+		t.Errorf("got %+v, although the replacement would be rejected", got)
 	}
 }

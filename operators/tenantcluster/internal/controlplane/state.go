@@ -221,7 +221,8 @@ func (s State) SizeApplied() metav1.Condition {
 	if len(resizing) == 0 {
 		return tenant.ConditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "all pods have the desired size")
 	}
-	return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(resizing, "; ")+s.etcdWait(disruption.Resize))
+	wait := s.etcdWait(func(p podstate.Pod) bool { return p.Unsized != "" })
+	return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(resizing, "; ")+wait)
 }
 
 // absentPods describes the components that have fewer pods than they should.
@@ -255,17 +256,15 @@ func (s State) RollingOut(etcds []datastore.Etcd, pending map[string]bool) metav
 	if len(rolling) == 0 {
 		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
 	}
-	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut",
-		"rolling out "+strings.Join(rolling, ", ")+s.etcdWait(disruption.Rollout)+s.pendingCrashLoop(rolling))
+	wait := s.etcdWait(func(p podstate.Pod) bool { return p.Hash != s.DeployedHash(p.Component) })
+	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", ")+wait+s.pendingCrashLoop(rolling))
 }
 
-// etcdWait returns a message suffix with the reason why op cannot restart outdated etcd members yet, or "".
-func (s State) etcdWait(op disruption.Operation) string {
+// etcdWait returns a message suffix with the reason why outdated etcd members cannot be restarted yet, or "".
+func (s State) etcdWait(isOutdated func(podstate.Pod) bool) string {
 	for _, e := range s.Etcds {
-		needed := slices.ContainsFunc(s.ActivePods(e.Name()), func(p podstate.Pod) bool {
-			return op == disruption.Rollout && p.Hash != e.Deployed.Hash || op == disruption.Resize && p.Unsized != ""
-		})
-		if wait := disruption.Of(s.Tenant, e.Own()).WaitMessage(op); needed && wait != "" {
+		wait := disruption.Of(s.Tenant, e.Own()).WaitMessage(disruption.Rollout)
+		if wait != "" && slices.ContainsFunc(s.ActivePods(e.Name()), isOutdated) {
 			return "; " + wait
 		}
 	}

@@ -52,7 +52,11 @@ func TestSizerWithAdmission(t *testing.T) {
 		"stuck": stuckMemberIsReplaced, "restarted": readyMemberIsLeftToItsEtcdCluster, "in-template": templateGetsOnlyAdmittedSizes,
 		"deleted-claim": memberThatHoldsADeletedClaimIsKept, "pinned": onlyMemberIsKeptOnATaintedNode,
 	} {
-		t.Run(name, func(t *testing.T) { test(newSizerFixture(t, c, name)) })
+		t.Run(name, func(t *testing.T) {
+			f := newSizerFixture(t, c, name)
+			f.runEtcdCluster(env.Config)
+			test(f)
+		})
 	}
 }
 
@@ -154,6 +158,9 @@ func podIsReplacedWithinQuota(f *sizerFixture) {
 	f.crashLoop()
 	f.decide("200Mi", "1Gi")
 	f.reconcileUntil("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
+	if grace := *f.pod().DeletionGracePeriodSeconds; grace != 1 {
+		f.Errorf("the crashed pod has the grace period %d", grace)
+	}
 	f.lose(pod)
 	if got := memoryLimitOf(f.awaitPod(pod)); got != "1Gi" {
 		f.Errorf("the replacement has %s", got)
@@ -202,7 +209,7 @@ func defaultCPULimitIsKept(f *sizerFixture) {
 
 func overriddenSizeIsReported(f *sizerFixture) {
 	f.decide("200Mi", "768Mi")
-	f.clock.shift = -time.Hour // the size is much older than the pod
+	f.clock.advance(-time.Hour) // the size is much older than the pod
 	f.reconcile()
 	f.awaitNewPodsGet("768Mi")
 	f.label(nil) // the policy's binding no longer matches
@@ -237,8 +244,9 @@ func stuckMemberIsReplaced(f *sizerFixture) {
 		f.Fatal("the Sizer does not come back to a resize that is not applied")
 	}
 	f.awaitNewPodsGet("768Mi")
-	f.clock.shift += wait
+	f.clock.advance(wait)
 	f.reconcile()
+	f.eventually("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
 	if grace := f.pod().DeletionGracePeriodSeconds; grace == nil || *grace != 1 {
 		f.Errorf("the stuck pod has the grace period %v", grace)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -39,8 +38,6 @@ type sizedComponent struct {
 	boosts []v1alpha1.Boost
 	owner  client.Object // the Deployment or StatefulSet; nil before it exists
 	pods   []*corev1.Pod // shared with the cache; without finished pods
-	// etcdCluster is set for etcd, if the tenant has one.
-	etcdCluster *v1alpha1.EtcdCluster
 
 	progress     map[string]podresize.Progress // by pod
 	requeueAfter time.Duration
@@ -73,13 +70,12 @@ func (c *sizedComponent) readPods(ctx context.Context, reader client.Reader) err
 	return err
 }
 
-// readWorkload reads the StatefulSet or Deployment, if it exists, and the EtcdCluster of a StatefulSet.
-func (c *sizedComponent) readWorkload(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) error {
-	if resource, isEtcd := v1alpha1.EtcdComponent(c.name); isEtcd {
+// readWorkload reads the StatefulSet or Deployment, if it exists.
+func (c *sizedComponent) readWorkload(ctx context.Context, reader client.Reader) error {
+	if plan.IsEtcd(c.name) {
 		set, err := agentrun.Find[appsv1.StatefulSet](ctx, reader, c.workload)
 		if set != nil {
 			c.owner, c.replicas = set, int(*set.Spec.Replicas) // It follows the membership, not the spec.
-			c.etcdCluster, err = related.EtcdCluster(ctx, reader, tc, resource)
 		}
 		return err
 	}
@@ -126,7 +122,7 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 		if c.backupAgent && s.Agents != nil {
 			pods = s.Agents
 		}
-		if err := errors.Join(c.readPods(ctx, pods), c.readWorkload(ctx, s.Client, tc)); err != nil {
+		if err := errors.Join(c.readPods(ctx, pods), c.readWorkload(ctx, s.Client)); err != nil {
 			return nil, err
 		}
 		var found bool

@@ -1,7 +1,10 @@
 package sizer
 
 import (
+	"context"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -10,19 +13,26 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 const chartDir = "../../../../charts/metapilot"
 
 // sizerFixture is a tenant with only its etcd StatefulSet, on a real API server and controller manager. The test calls
-// the Sizer and stands in for scheduler and kubelet.
+// the Sizer and stands in for scheduler and kubelet. The EtcdCluster's controller runs, but has no stored Spec, as when
+// the tenant's controller fails.
 type sizerFixture struct {
 	*testing.T
 	c     client.Client
@@ -32,9 +42,10 @@ type sizerFixture struct {
 }
 
 // shiftedClock lets a test skip the Sizer's waits.
-type shiftedClock struct{ shift time.Duration }
+type shiftedClock struct{ shift atomic.Int64 }
 
-func (c *shiftedClock) Now() time.Time                  { return time.Now().Add(c.shift) }
+func (c *shiftedClock) advance(d time.Duration)         { c.shift.Add(int64(d)) }
+func (c *shiftedClock) Now() time.Time                  { return time.Now().Add(time.Duration(c.shift.Load())) }
 func (c *shiftedClock) Since(t time.Time) time.Duration { return c.Now().Sub(t) }
 
 func newSizerFixture(t *testing.T, c client.Client, name string) *sizerFixture {
@@ -45,6 +56,26 @@ func newSizerFixture(t *testing.T, c client.Client, name string) *sizerFixture {
 	f.must(c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, f.tc))
 	f.must(c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: plan.Namespace(f.tc), Labels: plan.Labels(f.tc)}}))
 	return f
+}
+
+// runEtcdCluster creates the tenant's EtcdCluster, and runs the controller that restarts its members.
+func (f *sizerFixture) runEtcdCluster(config *rest.Config) {
+	f.tc.Status.Namespace = plan.Namespace(f.tc)
+	f.must(f.c.Status().Update(f.Context(), f.tc))
+	f.applyIn("default", `{apiVersion: metapilot.io/v1alpha1, kind: EtcdCluster, metadata: {name: `+f.tc.Name+`}, spec: {tenant: {}}}`)
+	f.Cleanup(func() {
+		f.must(f.c.DeleteAllOf(context.WithoutCancel(f.Context()), &v1alpha1.EtcdCluster{}, client.InNamespace("default")))
+	})
+	m, err := ctrl.NewManager(config, ctrl.Options{
+		Scheme: f.c.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"},
+		Controller: ctrlconfig.Controller{SkipNameValidation: new(true)},
+	})
+	f.must(err)
+	r := &workload.Reconciler{Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder("test"), Clock: f.clock}
+	f.must(r.SetupForTenants(m))
+	var running sync.WaitGroup
+	running.Go(func() { _ = m.Start(f.Context()) }) // A failure makes the test time out.
+	f.Cleanup(running.Wait)
 }
 
 func (f *sizerFixture) must(err error) {
@@ -67,9 +98,10 @@ func (f *sizerFixture) applyIn(namespace, manifests string) {
 }
 
 func (f *sizerFixture) statefulSet() *appsv1.StatefulSet {
-	labels := map[string]string{v1alpha1.ComponentLabel: plan.Etcd}
+	labels := plan.Labels(f.tc)
+	labels[v1alpha1.ComponentLabel] = plan.Etcd
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: plan.Namespace(f.tc), Name: plan.Etcd, UID: "etcd"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: plan.Namespace(f.tc), Name: plan.Etcd, UID: "etcd", Labels: labels},
 		Spec: appsv1.StatefulSetSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{
@@ -127,7 +159,7 @@ func (f *sizerFixture) eventually(what string, done func() bool) {
 func (f *sizerFixture) reconcileUntil(what string, done func() bool) {
 	f.Helper()
 	f.eventually(what, func() bool {
-		f.clock.shift += time.Second
+		f.clock.advance(time.Second)
 		f.reconcile()
 		return done()
 	})
@@ -203,12 +235,15 @@ func (f *sizerFixture) awaitNewPodsGet(limit string) {
 	})
 }
 
-// mustKeep fails if the pod is deleted in two minutes of the Sizer's clock.
+// mustKeep fails if the pod is deleted in two minutes of the Sizer's clock, or by the EtcdCluster's controller right after.
 func (f *sizerFixture) mustKeep(pod *corev1.Pod) {
 	f.Helper()
 	for range 8 {
 		f.reconcile()
-		f.clock.shift += 15 * time.Second
+		f.clock.advance(15 * time.Second)
+	}
+	if etcdset.ReadPod(f.pod()).NeedsResize {
+		time.Sleep(time.Second) // That controller reports nothing when it keeps a pod without a Spec.
 	}
 	if now := f.pod(); now.UID != pod.UID || now.DeletionTimestamp != nil {
 		f.Fatalf("the pod was deleted; state %+v", f.state())

@@ -47,8 +47,7 @@ type Sizer struct {
 
 	watchesBoosts bool
 	agentIndex    AgentIndex
-	apiReader     client.Reader // for claims, which are not cached; Client is used if it is nil
-	resized       sync.Map      // UID of a pod -> its generation after the last resize
+	resized       sync.Map // UID of a pod -> its generation after the last resize
 }
 
 // maxSizerBackoff keeps the backoff after an error with one component from delaying an urgent resize of another.
@@ -56,7 +55,6 @@ const maxSizerBackoff = 10 * time.Second
 
 // SetupWithManager registers the controller.
 func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
-	s.apiReader = m.GetAPIReader()
 	if s.agentIndex, err = NewAgentIndex(m, "tenantcluster-size"); err != nil {
 		return err
 	}
@@ -65,7 +63,7 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
 		For(&v1alpha1.TenantCluster{}, specChanged).WatchesRawSource(gate).
 		Watches(&v1alpha1.TenantCluster{}, handler.Funcs{UpdateFunc: enqueueNewSize}).
-		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster), related.EtcdClusterChanged).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster), specChanged).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: s.Workers,
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](20*time.Millisecond, maxSizerBackoff),
@@ -133,7 +131,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 	var result reconcile.Result
 	disrupted := map[types.UID]bool{} // workloads of which a pod is being replaced
 	for _, c := range components {
-		errs = errors.Join(errs, s.replace(ctx, tc, c, disrupted))
+		errs = errors.Join(errs, s.replace(ctx, c, disrupted))
 		result.RequeueAfter = podresize.Sooner(result.RequeueAfter, c.requeueAfter)
 	}
 	if errs != nil {

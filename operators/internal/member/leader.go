@@ -5,32 +5,12 @@ import (
 	"errors"
 
 	corev1 "k8s.io/api/core/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-// Restart deletes a member's pod, unless it holds a deleted claim. The caller must have checked with package disruption
-// that it may. apiReader must be uncached.
-func Restart(ctx context.Context, c client.Client, apiReader client.Reader, pod *corev1.Pod) error {
-	if keep, err := HoldsDeletedClaim(ctx, apiReader, pod); keep || err != nil {
-		return err
-	}
-	ctrl.LoggerFrom(ctx).Info("Restarting etcd member", "pod", client.ObjectKeyFromObject(pod))
-	return client.IgnoreNotFound(c.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}))
-}
-
-// HoldsDeletedClaim reports whether a member's PVC is being deleted, so that its data would be lost with the pod. The
-// membership controller deletes such a pod once other members have the data.
-func HoldsDeletedClaim(ctx context.Context, apiReader client.Reader, pod *corev1.Pod) (bool, error) {
-	claim := &corev1.PersistentVolumeClaim{}
-	err := apiReader.Get(ctx, claimKey(pod), claim)
-	return !claim.DeletionTimestamp.IsZero(), client.IgnoreNotFound(err)
-}
-
-// EndpointOf returns the client URL of a member's pod.
-func EndpointOf(pod *corev1.Pod) string {
+// endpointOf returns the client URL of a member's pod.
+func endpointOf(pod *corev1.Pod) string {
 	names := etcdnames.ForTenantPod(pod.Namespace, pod.Name) // A standalone cluster has the same host names.
 	ordinal, _ := names.Ordinal(pod.Name)
 	return names.ClientURL(ordinal)
