@@ -32,7 +32,7 @@ const (
 const namesInMessage = 3
 
 func (b *budget) conditions() []metav1.Condition {
-	state := cmp.Or(b.policyObstacle(), b.firstObstacle)
+	state := cmp.Or(b.policyObstacle(), b.ownObstacle, b.otherObstacle)
 	if state.needsUser {
 		return notReady(v1alpha1.StalledCondition, state.reason, state.message)
 	}

@@ -40,8 +40,8 @@ type budget struct {
 	// canaryFailed stops upgrades whatever maxFailures is.
 	canaryFailed bool
 	gate         canaryGate
-	// firstObstacle is why the first queued tenant was not admitted.
-	firstObstacle obstacle
+	// These are the first causes for which this policy, and for which any policy, did not admit a queued tenant.
+	ownObstacle, otherObstacle obstacle
 }
 
 // obstacle keeps a tenant from being admitted. The zero value is none.
@@ -62,7 +62,8 @@ func Decide(o Observed) Plan {
 	})
 	var queue []candidate
 	for _, t := range tenants {
-		if c := newCandidate(t, budgets); c.addToCounters(o.Now) {
+		selecting := slices.DeleteFunc(slices.Clone(budgets), func(b *budget) bool { return !b.tenants.Matches(labels.Set(t.Labels)) })
+		if c := (candidate{t, selecting}); t.DeletionTimestamp.IsZero() && c.addToCounters(o.Now) {
 			queue = append(queue, c)
 		}
 	}
@@ -88,16 +89,6 @@ func Decide(o Observed) Plan {
 type candidate struct {
 	tenant  *v1alpha1.TenantCluster
 	budgets []*budget
-}
-
-func newCandidate(t *v1alpha1.TenantCluster, all []*budget) candidate {
-	c := candidate{tenant: t}
-	for _, b := range all {
-		if t.DeletionTimestamp.IsZero() && b.tenants.Matches(labels.Set(t.Labels)) {
-			c.budgets = append(c.budgets, b)
-		}
-	}
-	return c
 }
 
 // addToCounters counts the tenant in its policies, and reports whether it waits for admission. An upgrade that began
@@ -129,17 +120,15 @@ func (c candidate) admitIfPossible(now time.Time) {
 	for _, b := range c.budgets {
 		if found := b.obstacleFor(c.tenant, now); found.reason != "" {
 			blockingPolicy = b.policy.Name
-			if b.firstObstacle.reason == "" || b.firstObstacle.reason == reasonOtherPolicy {
-				b.firstObstacle = found
-			}
+			b.ownObstacle = cmp.Or(b.ownObstacle, found)
 		}
 	}
 	for _, b := range c.budgets {
 		if blockingPolicy == "" {
 			b.status.Waiting--
 			b.takeSlot(c.tenant)
-		} else if b.firstObstacle.reason == "" {
-			b.firstObstacle = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + blockingPolicy}
+		} else if b.otherObstacle.reason == "" {
+			b.otherObstacle = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + blockingPolicy}
 		}
 	}
 }
@@ -179,19 +168,16 @@ func (b *budget) policyObstacle() obstacle {
 	return obstacle{}
 }
 
+// obstacleFor returns the first obstacle to admitting a tenant, or the zero value.
 func (b *budget) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obstacle {
-	if halt := b.policyObstacle(); halt.reason != "" {
-		return halt
-	}
+	found := b.policyObstacle()
 	if b.policy.Spec.Canaries != nil && !b.isCanary(t) {
-		if found := b.gate.obstacleFor(t, now); found.reason != "" {
-			return found
-		}
+		found = cmp.Or(found, b.gate.obstacleFor(t, now))
 	}
 	if b.status.Upgrading >= max(b.policy.Spec.MaxConcurrent, 1) {
-		return obstacle{reason: reasonUpgrading, message: "spec.maxConcurrent is reached"}
+		found = cmp.Or(found, obstacle{reason: reasonUpgrading, message: "spec.maxConcurrent is reached"})
 	}
-	return obstacle{}
+	return found
 }
 
 func (b *budget) recheck(now time.Time) time.Duration {
