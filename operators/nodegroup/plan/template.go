@@ -37,14 +37,13 @@ func (g *group) sample() (newest *corev1.Node) {
 	return newest
 }
 
-// futureNode predicts the next node that the group's provider will create, for scheduling simulations.
-func (g *group) futureNode(name string) *corev1.Node {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: g.joinLabels()}}
-	node.Labels[corev1.LabelHostname] = name
+// futureNode predicts the next node that the group's provider will create, for scheduling simulations. sample may be nil.
+func (g *group) futureNode(sample *corev1.Node) *corev1.Node {
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Labels: g.joinLabels()}}
+	node.Labels[corev1.LabelHostname] = "new"
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	node.Status.Allocatable = corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(defaultMaxPods, resource.DecimalSI)}
 	node.Status.Allocatable[corev1.ResourceEphemeralStorage] = *resource.NewQuantity(assumedEphemeralStorage, resource.BinarySI)
-	sample := g.sample()
 	if sample != nil {
 		maps.Copy(node.Status.Allocatable, sample.Status.Allocatable)
 	}
@@ -92,13 +91,12 @@ type blueprint struct {
 }
 
 func (d *decision) newBlueprint(g *group) blueprint {
-	b := blueprint{node: g.futureNode("new")}
-	if sample := g.sample(); sample != nil {
-		for _, pod := range d.podsOn[sample.Name] {
-			if controllerOf(pod).Kind == "DaemonSet" {
-				b.daemons = append(b.daemons, pod)
-			}
-		}
+	sample := g.sample()
+	b := blueprint{node: g.futureNode(sample)}
+	if sample != nil {
+		b.daemons = slices.DeleteFunc(slices.Clone(d.podsOn[sample.Name]), func(pod *corev1.Pod) bool {
+			return controllerOf(pod).Kind != "DaemonSet"
+		})
 	}
 	return b
 }
