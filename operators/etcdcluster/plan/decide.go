@@ -65,9 +65,6 @@ func (c *cluster) locked(p Plan) Plan {
 	}
 	p.Status.Replicas = new(int32)
 	c.report(&p, s)
-	for i := range p.Status.Members {
-		p.Status.Members[i].UnhealthySince = nil // Time spent stopped must not lead to a replacement.
-	}
 	p.Recheck = recheckSlow
 	return p
 }

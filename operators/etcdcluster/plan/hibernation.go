@@ -30,13 +30,12 @@ func (c *cluster) hibernated(p Plan, dataLoss step) Plan {
 	p.Status.Hibernated = true
 	s := firstOf(func() step { return dataLoss }, c.lostWhileStopped)
 	c.report(&p, s)
-	for i := range p.Status.Members {
-		if m := &p.Status.Members[i]; !m.Healthy && !s.isSet() {
-			m.Message = "it is stopped"
-		}
-		p.Status.Members[i].UnhealthySince = nil // Time spent stopped must not lead to a replacement.
-	}
 	if !s.isSet() {
+		for i := range p.Status.Members {
+			if m := &p.Status.Members[i]; !m.Healthy {
+				m.Message = "it is stopped"
+			}
+		}
 		p.Conditions = []metav1.Condition{
 			trueCondition(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason, message),
 			falseCondition(v1alpha1.AvailableCondition, v1alpha1.HibernatedReason, message),

@@ -24,7 +24,7 @@ func (c *cluster) report(p *Plan, s step) {
 	status := &p.Status
 	status.Members, status.Endpoints, status.Leader = nil, nil, ""
 	for _, m := range c.members {
-		status.Members = append(status.Members, c.memberStatus(m))
+		status.Members = append(status.Members, c.memberStatus(m, status.Lock != nil || status.Hibernated))
 		if !m.Learner && m.endpoint != "" {
 			status.Endpoints = append(status.Endpoints, m.endpoint)
 		}
@@ -45,7 +45,7 @@ func (c *cluster) report(p *Plan, s step) {
 }
 
 // memberStatus keeps the last known version and sizes of a member that does not respond.
-func (c *cluster) memberStatus(m member) v1alpha1.EtcdMember {
+func (c *cluster) memberStatus(m member, stopped bool) v1alpha1.EtcdMember {
 	status := v1alpha1.EtcdMember{
 		Name: m.name, ID: hex(m.ID), Endpoint: m.endpoint, Role: c.role(m), Healthy: m.healthy,
 		Version: m.stored.Version, DBSizeBytes: m.stored.DBSizeBytes, DBSizeInUseBytes: m.stored.DBSizeInUseBytes,
@@ -60,8 +60,10 @@ func (c *cluster) memberStatus(m member) v1alpha1.EtcdMember {
 		}
 	}
 	if !m.healthy {
-		status.UnhealthySince = &metav1.Time{Time: m.unhealthySince.Truncate(time.Second)}
 		status.Message = c.whyUnhealthy(m)
+		if !stopped { // Time spent stopped must not lead to a replacement.
+			status.UnhealthySince = &metav1.Time{Time: m.unhealthySince.Truncate(time.Second)}
+		}
 	}
 	return status
 }
