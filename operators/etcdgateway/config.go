@@ -108,11 +108,10 @@ func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgat
 	if err != nil {
 		return err
 	}
-	if err := r.writeConfigMap(ctx, g, data, owners); err != nil {
-		return err
+	if err = r.writeConfigMap(ctx, g, data, owners); err == nil {
+		g.config = config
 	}
-	g.config, g.spec = config, cmp.Or(g.Cluster.Spec.Gateway, g.spec)
-	return nil
+	return err
 }
 
 // configOwners makes routes last as long as the outdated data that they bypass, which a recreated EtcdCluster would
