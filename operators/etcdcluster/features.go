@@ -66,37 +66,32 @@ func newFeatureObject(name string, ref v1alpha1.EtcdClusterRef, suspended bool, 
 }
 
 func (s *session) features(ctx context.Context) ([]v1alpha1.EtcdFeature, error) {
-	var backups v1alpha1.EtcdBackupList
-	var inspections v1alpha1.EtcdInspectionList
-	for _, list := range []client.ObjectList{&backups, &inspections} {
-		err := s.Client.List(ctx, list, client.InNamespace(s.cluster.Namespace),
-			client.MatchingFields{clusterIndex: s.cluster.Name}, client.UnsafeDisableDeepCopy)
-		if err != nil {
-			return nil, fmt.Errorf("listing backups and inspections: %w", err)
-		}
-	}
-	var backupStates, inspectionStates []featureObject
-	for i := range backups.Items {
-		backupStates = append(backupStates, featureOf(&backups.Items[i]))
-	}
-	for i := range inspections.Items {
-		inspectionStates = append(inspectionStates, featureOf(&inspections.Items[i]))
+	backup, backupErr := s.summarize(ctx, "Backup", "EtcdBackup", &v1alpha1.EtcdBackupList{})
+	inspections, inspectionsErr := s.summarize(ctx, "Inspections", "EtcdInspection", &v1alpha1.EtcdInspectionList{})
+	if err := cmp.Or(backupErr, inspectionsErr); err != nil {
+		return nil, fmt.Errorf("listing backups and inspections: %w", err)
 	}
 	monitoring := v1alpha1.EtcdFeature{Name: "Monitoring", State: featureHealthy, Message: "the members' state is exported"}
 	if !ptr.Deref(s.cluster.Spec.Monitoring, true) {
 		monitoring.State, monitoring.Message = featureDisabled, "spec.monitoring is false"
 	}
-	return []v1alpha1.EtcdFeature{
-		monitoring, summarize("Backup", "EtcdBackup", backupStates), summarize("Inspections", "EtcdInspection", inspectionStates),
-	}, nil
+	return []v1alpha1.EtcdFeature{monitoring, backup, inspections}, nil
 }
 
-func summarize(name, kind string, objects []featureObject) v1alpha1.EtcdFeature {
-	if len(objects) == 0 {
-		return v1alpha1.EtcdFeature{Name: name, State: featureDisabled, Message: "no " + kind + " refers to this cluster"}
+// summarize returns the state of a feature, from the objects of its kind that refer to the cluster.
+func (s *session) summarize(ctx context.Context, name, kind string, list client.ObjectList) (v1alpha1.EtcdFeature, error) {
+	err := s.Client.List(ctx, list, client.InNamespace(s.cluster.Namespace),
+		client.MatchingFields{clusterIndex: s.cluster.Name}, client.UnsafeDisableDeepCopy)
+	items, extractErr := apimeta.ExtractList(list)
+	if err = cmp.Or(err, extractErr); err != nil || len(items) == 0 {
+		return v1alpha1.EtcdFeature{Name: name, State: featureDisabled, Message: "no " + kind + " refers to this cluster"}, err
+	}
+	var objects []featureObject
+	for _, item := range items {
+		objects = append(objects, featureOf(item.(client.Object)))
 	}
 	worst := slices.MinFunc(objects, func(a, b featureObject) int {
 		return cmp.Or(slices.Index(precedence, a.state)-slices.Index(precedence, b.state), cmp.Compare(a.message, b.message))
 	})
-	return v1alpha1.EtcdFeature{Name: name, State: worst.state, Message: worst.message}
+	return v1alpha1.EtcdFeature{Name: name, State: worst.state, Message: worst.message}, nil
 }
