@@ -127,22 +127,18 @@ func (m Machine) enter(i int) Result {
 
 // Result is the state of an operation whose step in the given phase had this outcome.
 func (o Outcome) Result(phase string) Result {
-	ready := metav1.Condition{
-		Type: v1alpha1.ReadyCondition, Status: metav1.ConditionFalse, Reason: o.reason, Message: o.message,
-	}
-	abnormal := ready
-	abnormal.Type, abnormal.Status = v1alpha1.StalledCondition, metav1.ConditionTrue
+	ready := Condition(v1alpha1.ReadyCondition, o.verdict == succeed, o.reason, o.message)
+	stalled := Condition(v1alpha1.StalledCondition, true, o.reason, o.message)
 	switch o.verdict {
 	case succeed:
-		ready.Status = metav1.ConditionTrue
 		return Result{Succeeded, []metav1.Condition{ready}, recheckAdvanced}
 	case fail:
-		return Result{Failed, []metav1.Condition{ready, abnormal}, recheckAdvanced}
+		return Result{Failed, []metav1.Condition{ready, stalled}, recheckAdvanced}
 	case stall:
-		return Result{phase, []metav1.Condition{ready, abnormal}, recheckStalled}
+		return Result{phase, []metav1.Condition{ready, stalled}, recheckStalled}
 	default:
-		abnormal.Type = v1alpha1.ReconcilingCondition
-		return Result{phase, []metav1.Condition{ready, abnormal}, recheckWaiting}
+		reconciling := Condition(v1alpha1.ReconcilingCondition, true, o.reason, o.message)
+		return Result{phase, []metav1.Condition{ready, reconciling}, recheckWaiting}
 	}
 }
 
