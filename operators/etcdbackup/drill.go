@@ -22,34 +22,22 @@ import (
 // maxSnapshotUpload allows for a snapshot that was still uploading when the last drill (a test restore) started.
 const maxSnapshotUpload = time.Hour
 
-func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
-	b := s.Backup
-	key := client.ObjectKey{Namespace: b.Namespace, Name: drillName(b)}
-	if s.drillPod, err = agentrun.Find[corev1.Pod](ctx, r.Cache, key); err != nil {
+func (r *Reconciler) observeDrill(ctx context.Context, s *state) error {
+	s.observeDrillSchedule()
+	pod, err := agentrun.Find[corev1.Pod](ctx, r.Cache, client.ObjectKey{Namespace: s.Backup.Namespace, Name: drillName(s.Backup)})
+	if pod == nil || pod.Labels[agentrun.RoleLabel] != drillRole {
 		return err
 	}
-	if s.drillPod != nil && s.drillPod.Labels[agentrun.RoleLabel] != drillRole {
-		s.drillPod = nil
-	}
-	if pod := s.drillPod; pod != nil {
-		result := agentrun.ExitResult(pod)
-		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result)
-		if err := r.checkFit(ctx, s, result); err != nil {
-			return err
-		}
-		if err := r.observeKMSCheck(ctx, s, result); err != nil {
-			return err
-		}
-		s.Drill.StartTime, _ = time.Parse(time.RFC3339, pod.Annotations[startAnnotation]) // Without it the drill times out.
-	}
-	s.observeDrillSchedule()
-	if s.desired == nil || !plan.DrillIsDue(s.Observed) {
-		return nil
-	}
-	return r.renderDrill(ctx, s)
+	s.drillPod, s.drillExit = pod, agentrun.ExitResult(pod)
+	s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(s.drillExit)
+	s.Drill.StartTime, _ = time.Parse(time.RFC3339, pod.Annotations[startAnnotation]) // Without it the drill times out.
+	return nil
 }
 
 func (r *Reconciler) renderDrill(ctx context.Context, s *state) error {
+	if s.desired == nil || !plan.DrillIsDue(s.Observed) {
+		return nil
+	}
 	node, problem, err := s.inputs.ShareVolume(ctx, r.Direct, drillName(s.Backup))
 	s.Drill.Blocked = problem
 	if err != nil || s.Drill.Blocked.Reason != "" {
@@ -97,7 +85,7 @@ func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
 }
 
 // checkFit fails a drill (a test restore) whose data the cluster could not start with, as a real restore would.
-func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Result) error {
+func (r *Reconciler) checkFit(ctx context.Context, s *state) error {
 	drill := s.Drill.Result
 	if drill == nil || !drill.Succeeded || drill.ChecksumsOnly || s.desired == nil || s.target.Imported {
 		return nil
@@ -112,20 +100,20 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 	if tenant := s.keyOwner(); tenant != nil {
 		limits.ReadTenant(tenant)
 	}
-	switch problem := limits.Check(agentrun.RestoredData(result)); {
+	switch problem := limits.Check(agentrun.RestoredData(s.drillExit)); {
 	case problem.Reason != "":
 		drill.Succeeded, drill.Reason, drill.Message = false, problem.Reason, problem.Reason+": "+problem.Message
 	case s.target.Tenant != nil && s.Cluster.Spec.Tenant.Resource == "":
 		drill.Message = fmt.Sprintf("after a restore %s; after a rebuild %s",
-			restorefit.Credentials{TenantExists: true}, restorefit.Credentials{Stored: result.HasBundle})
+			restorefit.Credentials{TenantExists: true}, restorefit.Credentials{Stored: s.drillExit.HasBundle})
 	}
 	return nil
 }
 
 // observeKMSCheck reads the dry-run EtcdRestore that tests whether the tenant's KMS plugins can decrypt the drill's
 // data. A migrated cluster cannot be restored, so the drills of the migration's target make this check instead.
-func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agentapi.Result) error {
-	if result.KMSPlugins == "" || s.Drill.Result == nil || !s.Drill.Result.Succeeded || s.keyOwner() == nil ||
+func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state) error {
+	if s.drillExit.KMSPlugins == "" || s.Drill.Result == nil || !s.Drill.Result.Succeeded || s.keyOwner() == nil ||
 		s.target.Imported || s.Cluster.RoutedTo("") != "" {
 		return nil
 	}

@@ -34,6 +34,7 @@ type state struct {
 	deployment *appsv1.Deployment
 	secret     *corev1.Secret
 	drillPod   *corev1.Pod
+	drillExit  agentapi.Result
 	agent      *agentapi.Client
 
 	// What should exist. It is set only if the cluster may be backed up and there is no SetupProblem.
@@ -53,7 +54,9 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 	if s.Cluster, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, clusterKey(b)); err != nil {
 		return nil, err
 	}
-	if err := agentrun.Observe(ctx, s, r.observeObjects, r.observeMove, r.render, r.observeAgent, r.observeDrill); err != nil {
+	err = agentrun.Observe(ctx, s, r.observeObjects, r.observeMove, r.render, r.observeAgent,
+		r.observeDrill, r.checkFit, r.observeKMSCheck, r.renderDrill)
+	if err != nil {
 		return nil, err
 	}
 	tenant := s.keyOwner() // A dedicated etcd has no Secrets, and a rebuild takes the keys from the main one's backup.
