@@ -48,15 +48,9 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state) (err error) 
 		return nil
 	}
 	meta := s.kmsCheckMeta()
-	s.kmsCheckPod, err = r.findAgent(ctx, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, kmsCheckRole)
-	if err != nil {
+	s.kmsCheckPod, s.KMSCheck.Task, err = r.findTask(ctx, s, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, kmsCheckRole)
+	if err != nil || !s.KMSCheck.Needed {
 		return err
-	}
-	if s.kmsCheckPod != nil {
-		s.KMSCheck.Task = s.taskOf(s.kmsCheckPod)
-	}
-	if !s.KMSCheck.Needed {
-		return nil
 	}
 	return r.renderKMSCheck(ctx, s, tenant)
 }

@@ -15,23 +15,16 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-// findAgent reads an agent's pod. An unrelated pod of the same name is not returned, and so never deleted.
-func (r *Reconciler) findAgent(ctx context.Context, key client.ObjectKey, role string) (*corev1.Pod, error) {
+// findTask reads an agent's pod, and interprets it and the result with which it has exited. An unrelated pod of the
+// same name is not returned, and so never deleted.
+func (r *Reconciler) findTask(ctx context.Context, s *state, key client.ObjectKey, role string) (*corev1.Pod, plan.Task, error) {
 	pod, err := agentrun.Find[corev1.Pod](ctx, r.Direct, key)
 	if pod == nil || pod.Labels[agentrun.NameLabel] != agentrun.Name || pod.Labels[agentrun.RoleLabel] != role {
-		return nil, err
+		return nil, plan.Task{}, err
 	}
-	return pod, nil
-}
-
-// taskOf interprets a pod and the result with which it has exited.
-func (s *state) taskOf(pod *corev1.Pod) plan.Task {
-	task := plan.Task{State: agentpod.StateOf(pod, s.Now)}
-	task.Foreign = pod.Annotations[plan.UIDAnnotation] != string(s.Restore.UID)
-	if task.Foreign {
-		return task
-	}
+	task := plan.Task{State: agentpod.StateOf(pod, s.Now), Foreign: pod.Annotations[plan.UIDAnnotation] != string(s.Restore.UID)}
 	switch result := agentrun.ExitResult(pod); {
+	case task.Foreign: // The result is that of another EtcdRestore.
 	case result.Refusal == nil:
 		task.Result = resultOf(result)
 	case result.VolumeChanged, result.Refusal.Reason == agentapi.ReasonFailed,
@@ -40,7 +33,7 @@ func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 	default:
 		task.Refusal = agentrun.AsProblem(result.Refusal)
 	}
-	return task
+	return pod, task, nil
 }
 
 func resultOf(r agentapi.Result) *plan.Result {
@@ -63,10 +56,9 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.tls = agentrun.Stored(secret)
-	if s.preparePod, err = r.findAgent(ctx, s.key(plan.PrepareName(s.Restore)), prepareRole); s.preparePod == nil {
+	if s.preparePod, s.Prepare, err = r.findTask(ctx, s, s.key(plan.PrepareName(s.Restore)), prepareRole); s.preparePod == nil {
 		return err
 	}
-	s.Prepare = s.taskOf(s.preparePod)
 	s.Prepare.Stale = agentrun.IsMisplaced(s.preparePod, s.placement)
 	s.ExpectedRevision, _ = strconv.ParseInt(s.preparePod.Annotations[expectedAnnotation], 10, 64) // It is optional.
 	if !s.prepareServes() {
@@ -118,14 +110,11 @@ func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {
 	if s.Names.Namespace == "" {
 		return nil
 	}
-	if s.seedPod, err = r.findAgent(ctx, s.dataKey(s.seedName()), seedRole); err != nil {
+	if s.seedPod, s.Seed, err = r.findTask(ctx, s, s.dataKey(s.seedName()), seedRole); s.seedPod == nil {
 		return err
 	}
-	if s.seedPod != nil {
-		s.Seed = s.taskOf(s.seedPod)
-		s.Seed.Stale = s.Seed.Result == nil && s.seedPod.Annotations[sourceAnnotation] != s.sourceUID() ||
-			s.workload != nil && agentrun.IsMisplaced(s.seedPod, s.workload.Spec.Template.Spec)
-	}
+	s.Seed.Stale = s.Seed.Result == nil && s.seedPod.Annotations[sourceAnnotation] != s.sourceUID() ||
+		s.workload != nil && agentrun.IsMisplaced(s.seedPod, s.workload.Spec.Template.Spec)
 	return nil
 }
 
