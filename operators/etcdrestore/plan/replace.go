@@ -140,7 +140,8 @@ func (d *decision) recordSeed(result *Result) phase.Outcome {
 }
 
 func (d *decision) awaitSeed() phase.Outcome {
-	switch task := d.Seed; {
+	task := d.Seed
+	switch {
 	case task.Terminating:
 		return d.wait("waiting for pod %s to terminate", SeedName(d.Names))
 	case task.Refusal.Reason != "":
@@ -150,11 +151,8 @@ func (d *decision) awaitSeed() phase.Outcome {
 	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.spec.Survivor == nil:
 		task.Problem.Message += fmt.Sprintf(". If the volume is bound to a lost node, delete PersistentVolumeClaim "+
 			"%s/%s; the restore creates a new one", d.Names.Namespace, d.Names.ClaimName(d.ordinal()))
-		return agentpod.Block(task.Problem)
-	case task.Problem.Reason != "":
-		return agentpod.Block(task.Problem)
 	}
-	return d.wait("writing the data to the volume of %s", d.status.Member)
+	return cmp.Or(agentpod.Block(task.Problem), d.wait("writing the data to the volume of %s", d.status.Member))
 }
 
 func (d *decision) createSeed() phase.Outcome {
