@@ -143,13 +143,6 @@ func (s *state) addBackend(routing *etcdgatewayapi.Routing) {
 	routing.Backends = append(routing.Backends, s.router.Backend(cluster, members))
 }
 
-// removeUnusedBackend removes the named backend, unless a route still uses it.
-func removeUnusedBackend(routing *etcdgatewayapi.Routing, name string) {
-	if !slices.ContainsFunc(routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend == name }) {
-		routing.Backends = slices.DeleteFunc(routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.Name == name })
-	}
-}
-
 // disconnect ends the handover of watches from a backend, and removes it unless a route still uses it.
 func disconnect(routing *etcdgatewayapi.Routing, backend string) {
 	for i, route := range routing.Routes {
@@ -157,7 +150,9 @@ func disconnect(routing *etcdgatewayapi.Routing, backend string) {
 			routing.Routes[i].Previous = etcdgatewayapi.Origin{}
 		}
 	}
-	removeUnusedBackend(routing, backend)
+	if !slices.ContainsFunc(routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend == backend }) {
+		routing.Backends = slices.DeleteFunc(routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.Name == backend })
+	}
 }
 
 // setFence replaces the migration's fence, the gateway rule that pauses its clients. An empty f.ID only removes it.
@@ -188,7 +183,7 @@ func (s *state) setRoute(routing *etcdgatewayapi.Routing) {
 	*routing = routing.Move(s.newRoute(cutover.FromRevision, cutover.MinRevision))
 	s.setFence(routing, plan.Fence{})
 	if !slices.ContainsFunc(routing.Routes, s.cameFromOrigin) {
-		removeUnusedBackend(routing, s.originBackend())
+		disconnect(routing, s.originBackend())
 	}
 }
 
