@@ -72,11 +72,6 @@ func (b *boundedTransport) releaseSlots() {
 	b.decoding = nil
 }
 
-func (b *boundedTransport) close() {
-	b.releaseSlots()
-	b.next.CloseIdleConnections()
-}
-
 // boundedBody counts a response after decompression.
 type boundedBody struct {
 	io.ReadCloser

@@ -5,7 +5,6 @@ package tenantaccess
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -28,14 +27,6 @@ import (
 const (
 	certificateValidity = 10 * time.Minute
 	dialTimeout         = 10 * time.Second
-)
-
-// Errors of Connect that are about the tenant and not about the meta cluster's API server. Use errors.Is.
-var (
-	// ErrPending means that the tenant's namespace or one of its Secrets does not exist, or not yet.
-	ErrPending = errors.New("not available")
-	// ErrInvalid means that an object cannot be used until a user corrects it.
-	ErrInvalid = errors.New("invalid")
 )
 
 // Identity is a user of a tenant.
@@ -84,7 +75,10 @@ func (c *Connection) Clientset() *kubernetes.Clientset {
 }
 
 // Close ends the idle network connections.
-func (c *Connection) Close() { c.transport.close() }
+func (c *Connection) Close() {
+	c.transport.releaseSlots()
+	c.transport.next.CloseIdleConnections()
+}
 
 // Open is Connect for a caller that has the credentials. It leaves CABundle empty.
 func Open(tc *v1alpha1.TenantCluster, tlsConfig *tls.Config, options ...Option) (_ *Connection, err error) {
@@ -123,17 +117,17 @@ func Connect(
 	}
 	pair, err := issue(signer, who)
 	if err != nil {
-		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(signer), ErrInvalid, err)
+		return nil, fmt.Errorf("the Secret %s is invalid: %w", client.ObjectKeyFromObject(signer), err)
 	}
 	bundle := serving.Data[corev1.ServiceAccountRootCAKey]
 	if len(bundle) == 0 {
-		return nil, fmt.Errorf("the Secret %s is %w: it has no ca.crt", client.ObjectKeyFromObject(serving), ErrInvalid)
+		return nil, fmt.Errorf("the Secret %s is invalid: it has no ca.crt", client.ObjectKeyFromObject(serving))
 	}
 	tlsConfig, err := rest.TLSConfigFor(&rest.Config{
 		TLSClientConfig: rest.TLSClientConfig{CAData: bundle, CertData: pair.Cert, KeyData: pair.Key},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(serving), ErrInvalid, err)
+		return nil, fmt.Errorf("the Secret %s is invalid: %w", client.ObjectKeyFromObject(serving), err)
 	}
 	connection, err := Open(tc, tlsConfig, options...)
 	connection.CABundle = bundle
@@ -154,14 +148,14 @@ func issue(signer *corev1.Secret, who Identity) (pki.Pair, error) {
 // checkNamespace keeps a TenantCluster from reaching another tenant through its status.
 func checkNamespace(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) error {
 	if tc.Status.Namespace == "" {
-		return fmt.Errorf("the namespace of TenantCluster %s is %w yet", tc.Name, ErrPending)
+		return fmt.Errorf("the namespace of TenantCluster %s is not available yet", tc.Name)
 	}
 	namespace := &corev1.Namespace{}
 	if err := get(ctx, reader, "Namespace", client.ObjectKey{Name: tc.Status.Namespace}, namespace); err != nil {
 		return err
 	}
 	if err := tenanttrust.CheckNamespace(tc, namespace); err != nil {
-		return fmt.Errorf("status.namespace of TenantCluster %s is %w: %w", tc.Name, ErrInvalid, err)
+		return fmt.Errorf("status.namespace of TenantCluster %s is invalid: %w", tc.Name, err)
 	}
 	return nil
 }
@@ -169,7 +163,7 @@ func checkNamespace(ctx context.Context, reader client.Reader, tc *v1alpha1.Tena
 func get(ctx context.Context, reader client.Reader, kind string, key client.ObjectKey, into client.Object) error {
 	err := reader.Get(ctx, key, into)
 	if apierrors.IsNotFound(err) {
-		return fmt.Errorf("%s %s is %w: not found", kind, key.Name, ErrPending)
+		return fmt.Errorf("%s %s is not available: not found", kind, key.Name)
 	}
 	if err != nil {
 		return fmt.Errorf("reading %s %s: %w", kind, key.Name, err)
