@@ -35,9 +35,8 @@ var ownPermissions = []inspect.Permission{
 // inspection is a tenant's latest inspect.Run. It runs in the background, because a webhook can delay it for long.
 type inspection struct {
 	// inputs changes when the tenant has to be inspected again at once.
-	inputs  string
-	started time.Time
-	done    chan struct{}
+	inputs string
+	done   chan struct{}
 	// result is set when done is closed. Until then, callers get previous.
 	result, previous finding.Inspection
 	// reviews belongs to the running inspection until done is closed.
@@ -48,8 +47,7 @@ type inspection struct {
 // next returns the successor of a finished inspection.
 func (i *inspection) next(inputs string, now time.Time) *inspection {
 	next := &inspection{
-		inputs: inputs, started: now, done: make(chan struct{}), previous: i.result,
-		reviews: i.reviews, reviewsExpire: i.reviewsExpire,
+		inputs: inputs, done: make(chan struct{}), previous: i.result, reviews: i.reviews, reviewsExpire: i.reviewsExpire,
 	}
 	if inputs != i.inputs || !now.Before(i.reviewsExpire) {
 		next.reviews.Expire()
@@ -90,7 +88,7 @@ func (c Client) Inspect(ctx context.Context, in InspectionInput, wait time.Durat
 		current = stored.(*inspection)
 		probe.Findings.Inspection, probe.Findings.Pending = current.latest()
 	}
-	if inputs := inspectionInputs(c.Tenant, in); !probe.Findings.Pending && (inputs != current.inputs || inspectionDue(c.Tenant, in, current.started)) {
+	if inputs := inspectionInputs(c.Tenant, in); !probe.Findings.Pending && (inputs != current.inputs || inspectionDue(c.Tenant, in)) {
 		current = current.next(inputs, in.Now)
 		if c.startInspection(ctx, in, current) {
 			c.History.inspections.Store(key, current)
@@ -116,7 +114,7 @@ func inspectionInputs(tc *v1alpha1.TenantCluster, in InspectionInput) string {
 	return fmt.Sprint(inputs)
 }
 
-func inspectionDue(tc *v1alpha1.TenantCluster, in InspectionInput, last time.Time) bool {
+func inspectionDue(tc *v1alpha1.TenantCluster, in InspectionInput) bool {
 	found, period := in.Probe.Findings, failingInspectionPeriod
 	retiring := slices.ContainsFunc(tc.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
 		return r.Phase == v1alpha1.RotationRetiring
@@ -124,7 +122,7 @@ func inspectionDue(tc *v1alpha1.TenantCluster, in InspectionInput, last time.Tim
 	if Serves(in.Probe) && len(found.Denied) == 0 && found.PodsBlocked == "" && !retiring {
 		period = healthyInspectionPeriod
 	}
-	return in.Now.Sub(last) >= period
+	return in.Now.Sub(found.Started) >= period
 }
 
 // startInspection returns false if the tenant's CA is unusable, which its probe reports.
@@ -150,7 +148,7 @@ func (c Client) startInspection(ctx context.Context, in InspectionInput, i *insp
 		defer close(i.done)
 		defer root.Close()
 		i.result = inspect.Run(ctx, target)
-		i.result.Started = i.started
+		i.result.Started = in.Now
 	}()
 	return true
 }
