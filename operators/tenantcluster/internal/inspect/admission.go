@@ -88,12 +88,12 @@ func describeFailedWebhook(kind string, err error) string {
 	return fmt.Sprintf("the admission webhook %s fails for %s", match[1], kind)
 }
 
-// leasesBlocked writes the first stale leader Lease as a dry run, and describes what blocks the write; "" if nothing.
+// leasesBlocked writes the stale leader Lease as a dry run, and describes what blocks the write; "" if nothing.
 func (t Tenant) leasesBlocked(ctx context.Context) string {
-	if len(t.StaleLeases) == 0 {
+	if t.StaleLease == "" {
 		return ""
 	}
-	leases, name := t.API.CoordinationV1().Leases(metav1.NamespaceSystem), t.StaleLeases[0]
+	leases, name := t.API.CoordinationV1().Leases(metav1.NamespaceSystem), t.StaleLease
 	lease, err := leases.Get(ctx, name, metav1.GetOptions{})
 	limited, cancel := context.WithTimeout(ctx, slowLeaseWrite)
 	defer cancel()

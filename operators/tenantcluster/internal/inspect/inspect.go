@@ -29,8 +29,8 @@ type Tenant struct {
 	// Own are the permissions that Metapilot's own bindings grant, and RepairOwn restores those bindings.
 	Own       []Permission
 	RepairOwn func(context.Context) error
-	// StaleLeases are the names of the leader Leases in kube-system that are not being renewed.
-	StaleLeases []string
+	// StaleLease is the name of a leader Lease in kube-system that is not being renewed, if there is one.
+	StaleLease string
 	// Issuers are the OIDC issuers.
 	Issuers []string
 	// ClientCAs and FrontProxyCAs are the bundles that API servers are to trust.

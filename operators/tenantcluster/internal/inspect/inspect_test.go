@@ -70,7 +70,7 @@ func TestInspection(t *testing.T) {
 
 func testWebhooks(t *testing.T, tenant Tenant, address string) {
 	hooks := tenant.API.AdmissionregistrationV1().ValidatingWebhookConfigurations()
-	tenant.StaleLeases = []string{"kube-scheduler"}
+	tenant.StaleLease = "kube-scheduler"
 	for _, test := range []struct {
 		resource string
 		policy   admissionregistrationv1.FailurePolicyType

@@ -139,10 +139,9 @@ func (c Client) startInspection(ctx context.Context, in InspectionInput, i *insp
 		FrontProxyCAs: c.Vault.Data("front-proxy-client")[corev1.ServiceAccountRootCAKey],
 	}
 	if in.Probe.Controller != "" {
-		target.StaleLeases = append(target.StaleLeases, plan.ControllerManager)
-	}
-	if in.Probe.Scheduler != "" {
-		target.StaleLeases = append(target.StaleLeases, plan.Scheduler)
+		target.StaleLease = plan.ControllerManager
+	} else if in.Probe.Scheduler != "" {
+		target.StaleLease = plan.Scheduler
 	}
 	go func() {
 		defer close(i.done)
