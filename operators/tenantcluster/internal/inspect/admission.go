@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
@@ -142,8 +143,6 @@ func (t Tenant) slowLeaseWebhooks(ctx context.Context) string {
 }
 
 func matchesLeases(rule admissionregistrationv1.RuleWithOperations) bool {
-	hasAny := func(values []string, wanted ...string) bool {
-		return slices.ContainsFunc(values, func(v string) bool { return slices.Contains(wanted, v) })
-	}
-	return hasAny(rule.APIGroups, "*", coordinationv1.GroupName) && hasAny(rule.Resources, "*", "*/*", "leases", "leases/*")
+	return sets.New(rule.APIGroups...).HasAny("*", coordinationv1.GroupName) &&
+		sets.New(rule.Resources...).HasAny("*", "*/*", "leases", "leases/*")
 }

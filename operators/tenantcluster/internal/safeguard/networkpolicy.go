@@ -37,7 +37,7 @@ func (c *check) checkNetworkPolicy(ctx context.Context) error {
 	}
 	member, err := c.isolatedMember(ctx)
 	switch {
-	case member == nil || !c.connects(ctx, member, tenant.MetricsPort):
+	case member == "" || !c.connects(ctx, member, tenant.MetricsPort):
 		c.policyFailures = 0
 	case !c.connects(ctx, member, tenant.PeerPort):
 		c.policyFailures = 0
@@ -57,28 +57,25 @@ func (c *check) checkNetworkPolicy(ctx context.Context) error {
 	return err
 }
 
-// isolatedMember returns a ready etcd member, unless there is no policy yet that denies its peer port.
-func (c *check) isolatedMember(ctx context.Context) (*corev1.Pod, error) {
+// isolatedMember returns the IP of a ready etcd member, unless there is no policy yet that denies its peer port.
+func (c *check) isolatedMember(ctx context.Context) (string, error) {
 	policy := &networkingv1.NetworkPolicy{}
 	if err := c.Client.Get(ctx, client.ObjectKey{Namespace: c.tenant.Status.Namespace, Name: tenant.Etcd}, policy); err != nil {
-		return nil, client.IgnoreNotFound(err)
+		return "", client.IgnoreNotFound(err)
 	}
 	if slices.ContainsFunc(policy.Spec.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool { return len(rule.Ports) == 0 }) {
-		return nil, nil
+		return "", nil
 	}
-	for i := range c.pods {
-		pod := &c.pods[i]
-		if tenant.IsEtcd(pod.Labels[v1alpha1.ComponentLabel]) && pod.Status.PodIP != "" && nodefit.IsPodReady(pod) {
-			return pod, nil
-		}
-	}
-	return nil, nil
+	member, _ := tenant.Find(c.pods, func(pod corev1.Pod) bool {
+		return tenant.IsEtcd(pod.Labels[v1alpha1.ComponentLabel]) && pod.Status.PodIP != "" && nodefit.IsPodReady(&pod)
+	})
+	return member.Status.PodIP, nil
 }
 
-func (c *check) connects(ctx context.Context, pod *corev1.Pod, port int) bool {
+func (c *check) connects(ctx context.Context, ip string, port int) bool {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	connection, err := c.Dial(ctx, "tcp", net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(port)))
+	connection, err := c.Dial(ctx, "tcp", net.JoinHostPort(ip, strconv.Itoa(port)))
 	if err == nil {
 		connection.Close()
 	}

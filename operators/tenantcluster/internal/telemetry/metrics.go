@@ -80,9 +80,7 @@ func addFeatureSeries(series *gauges.Batch, status *v1alpha1.TenantClusterStatus
 			series.Add(tenantFeatureNotReady, 1, condition)
 		}
 	}
-	if upgrade := status.Upgrade; upgrade != nil && !slices.Contains([]v1alpha1.UpgradePhase{
-		v1alpha1.UpgradePreflight, v1alpha1.UpgradeQueued, v1alpha1.UpgradeCompleted, v1alpha1.UpgradeCanceled,
-	}, upgrade.Phase) {
+	if status.Upgrade.InProgress() {
 		series.Add(tenantOperation, 1, "upgrade")
 	}
 	if slices.ContainsFunc(status.Rotations, func(r v1alpha1.RotationStatus) bool { return r.Phase != v1alpha1.RotationCompleted }) {
