@@ -137,7 +137,7 @@ func (s *syncer) prune(ctx context.Context, addons []plan.Addon) {
 		if err != nil { // The next sync tries again.
 			continue
 		}
-		t, object := target{live, o.resource}, plan.Object(live.Object)
+		t, object := target{Unstructured: live, resource: o.resource}, plan.Object(live.Object)
 		if !mayPrune(object) || object.Addon() == "" || !appliedByUs(live) {
 			continue
 		}

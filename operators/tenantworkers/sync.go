@@ -36,10 +36,8 @@ type objectKey struct {
 type target struct {
 	*unstructured.Unstructured
 	resource schema.GroupVersionResource
-}
-
-func (t target) key() objectKey {
-	return objectKey{t.resource.GroupResource(), t.GetNamespace(), t.GetName()}
+	// live is the object in the tenant, if classify has found one.
+	live *unstructured.Unstructured
 }
 
 func (t target) String() string { return plan.Object(t.Object).String() }
@@ -53,7 +51,6 @@ type syncer struct {
 	api     *tenantAPI
 	targets map[string][]target  // by add-on
 	owners  map[objectKey]string // the add-on that wants an object
-	live    map[objectKey]target // the wanted objects that exist
 	results map[string]plan.Result
 	// unwanted is a sample of the unwantedCount objects that Metapilot has applied for no current add-on.
 	unwanted      []unwantedObject
@@ -64,10 +61,7 @@ type syncer struct {
 
 // sync returns an error only if nothing could be applied. One add-on's failure does not stop the others.
 func (api *tenantAPI) sync(ctx context.Context, addons []plan.Addon) (map[string]plan.Result, error) {
-	s := &syncer{
-		api: api, targets: map[string][]target{}, owners: map[objectKey]string{}, live: map[objectKey]target{},
-		results: map[string]plan.Result{},
-	}
+	s := &syncer{api: api, targets: map[string][]target{}, owners: map[objectKey]string{}, results: map[string]plan.Result{}}
 	for _, addon := range addons {
 		s.resolve(ctx, addon)
 	}
@@ -106,11 +100,12 @@ func (s *syncer) resolve(ctx context.Context, addon plan.Addon) {
 			s.fail(addon.Name, fmt.Errorf("%s: %w", object, err))
 			continue
 		}
-		if owner, taken := s.owners[t.key()]; taken {
+		key := objectKey{t.resource.GroupResource(), t.GetNamespace(), t.GetName()}
+		if owner, taken := s.owners[key]; taken {
 			s.fail(addon.Name, fmt.Errorf("%s is already part of add-on %s; remove one of the two", t, owner))
 			continue
 		}
-		s.owners[t.key()], s.targets[addon.Name] = addon.Name, append(s.targets[addon.Name], t)
+		s.owners[key], s.targets[addon.Name] = addon.Name, append(s.targets[addon.Name], t)
 	}
 }
 
@@ -150,7 +145,7 @@ func (s *syncer) applyAddon(ctx context.Context, addon plan.Addon) {
 	}
 	var applied []plan.Object
 	for _, t := range ours {
-		live, err := s.applyObject(ctx, t)
+		live, err := s.api.applyObject(ctx, t)
 		if err != nil {
 			s.fail(addon.Name, fmt.Errorf("applying %s: %w", t, err))
 			continue
@@ -171,7 +166,8 @@ func (s *syncer) classify(ctx context.Context, addon plan.Addon) (ours []target,
 		case err != nil:
 			return nil, nil, fmt.Errorf("reading %s: %w", t, err)
 		case overwrites(addon, t) || appliedByUs(live) || labels.Set(live.GetLabels()).Has(plan.AddonLabel):
-			s.live[t.key()], ours = target{live, t.resource}, append(ours, t)
+			t.live = live
+			ours = append(ours, t)
 		case t.GetKind() != "Namespace":
 			foreign = append(foreign, t.String())
 		}
@@ -186,18 +182,18 @@ func overwrites(addon plan.Addon, t target) bool {
 }
 
 // applyObject writes an object unless it is current or a user has taken it over, and returns it as it is stored.
-func (s *syncer) applyObject(ctx context.Context, t target) (*unstructured.Unstructured, error) {
-	live, exists := s.live[t.key()]
+func (api *tenantAPI) applyObject(ctx context.Context, t target) (*unstructured.Unstructured, error) {
+	live, exists := t.live, t.live != nil
 	if exists && (plan.Object(live.Object).Unmanaged() || apply.Includes(live.Object, t.Object)) {
-		return live.Unstructured, nil
+		return live, nil
 	}
 	// The address type is immutable, and API servers leave an empty IPv4 slice behind in an IPv6 tenant.
 	if exists && t.GetKind() == "EndpointSlice" && live.Object["addressType"] != t.Object["addressType"] {
-		if err := s.api.delete(ctx, live); err != nil {
+		if err := api.delete(ctx, target{Unstructured: live, resource: t.resource}); err != nil {
 			return nil, err
 		}
 	}
-	stored, err := s.api.apply(ctx, t)
+	stored, err := api.apply(ctx, t)
 	if err == nil && (!exists || stored.GetResourceVersion() != live.GetResourceVersion()) {
 		ctrl.LoggerFrom(ctx).Info("Applied object in tenant", "object", t.String())
 	}
