@@ -45,9 +45,6 @@ const (
 
 // podSettings is what differs between the components' pods.
 type podSettings struct {
-	component    string
-	name         string   // workload and container name; differs from component only for a dedicated etcd
-	sizingKey    string   // name for size lookups; unchanged when name is overridden for hashing
 	secrets      []string // mounted below tenant.PKIFolder
 	ports        map[string]int32
 	probe        probes
@@ -55,16 +52,16 @@ type podSettings struct {
 }
 
 type probes struct {
-	port             int32
-	scheme           corev1.URIScheme
-	live, ready      string // paths
-	startup, failing int32  // seconds until the startup probe and the liveness probe fail
+	port        int32
+	scheme      corev1.URIScheme
+	live, ready string // paths
+	startup     int32  // seconds until the startup probe fails
 }
 
 var podSettingsOf = map[string]podSettings{
 	tenant.Etcd: {
 		secrets: []string{credential.EtcdServer, credential.EtcdPeer}, ports: etcdset.Ports, graceSeconds: 30,
-		probe: probes{tenant.MetricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
+		probe: probes{tenant.MetricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600},
 	},
 	tenant.APIServer: {
 		secrets: []string{
@@ -73,16 +70,16 @@ var podSettingsOf = map[string]podSettings{
 		},
 		ports: map[string]int32{"api": tenant.APIPort}, graceSeconds: gracePeriod(nil),
 		// The liveness probe excludes etcd, so that a brief etcd outage does not restart API servers.
-		probe: probes{tenant.APIPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300, 60},
+		probe: probes{tenant.APIPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300},
 	},
 	tenant.ControllerManager: {
 		secrets: []string{credential.ControllerIdentity, credential.CA, credential.ServiceAccount},
 		ports:   map[string]int32{"metrics": tenant.ControllerPort}, graceSeconds: 30,
-		probe: probes{tenant.ControllerPort, corev1.URISchemeHTTPS, "/healthz", "/healthz", 300, 60},
+		probe: probes{tenant.ControllerPort, corev1.URISchemeHTTPS, "/healthz", "/healthz", 300},
 	},
 	tenant.Scheduler: {
 		secrets: []string{credential.SchedulerIdentity}, ports: map[string]int32{"metrics": tenant.SchedulerPort}, graceSeconds: 30,
-		probe: probes{tenant.SchedulerPort, corev1.URISchemeHTTPS, "/livez", "/readyz", 300, 60},
+		probe: probes{tenant.SchedulerPort, corev1.URISchemeHTTPS, "/livez", "/readyz", 300},
 	},
 }
 
@@ -100,39 +97,42 @@ func (in Input) emptyTemplate(name string) corev1.PodTemplateSpec {
 	}
 }
 
-func (in Input) unhashedTemplate(p podSettings, r Revision) (corev1.PodTemplateSpec, error) {
-	image, err := in.Image(p.component)
+func (in Input) unhashedTemplate(name string, size sizing.Size, r Revision) (corev1.PodTemplateSpec, error) {
+	component := tenant.KindOf(name) // differs from name only for a dedicated etcd
+	image, err := in.Image(component)
 	if err != nil {
 		return corev1.PodTemplateSpec{}, err
 	}
-	t := in.emptyTemplate(p.name)
-	t.Annotations[VersionAnnotation] = in.Version(p.component)
-	if s := tenant.DecidedSizing(in.Tenant, p.component); s != nil && s.RestartedAt != nil {
+	t := in.emptyTemplate(name)
+	t.Annotations[VersionAnnotation] = in.Version(component)
+	if s := tenant.DecidedSizing(in.Tenant, component); s != nil && s.RestartedAt != nil {
 		t.Annotations[v1alpha1.RestartedAnnotation] = s.RestartedAt.UTC().Format(time.RFC3339)
 	}
-	t.Spec.TerminationGracePeriodSeconds = &p.graceSeconds
-	t.Spec.Containers = []corev1.Container{in.container(p, r, image, &t.Spec)}
+	t.Spec.TerminationGracePeriodSeconds = new(podSettingsOf[component].graceSeconds)
+	t.Spec.Containers = []corev1.Container{in.container(name, image, size, r, &t.Spec)}
 	if r >= RevisionPlatforms {
 		applyRevisionPlatforms(&t.Spec.Containers[0])
 	}
-	if p.component == tenant.Etcd && r >= RevisionEtcdFleet {
-		zones := podspec.SpreadOver(corev1.LabelTopologyZone, "", tenant.Selector(p.name), false)
+	if component == tenant.Etcd && r >= RevisionEtcdFleet {
+		zones := podspec.SpreadOver(corev1.LabelTopologyZone, "", tenant.Selector(name), false)
 		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, zones)
-		forbidEmptyStart(in.Tenant, p.name, &t)
+		forbidEmptyStart(in.Tenant, name, &t)
 		if r >= RevisionWorkers {
-			podspec.Avoid(&t.Spec, tenant.Selector(p.name), corev1.LabelHostname)
+			podspec.Avoid(&t.Spec, tenant.Selector(name), corev1.LabelHostname)
 		}
 		if r >= RevisionIntegrity {
 			t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdset.LivenessPath
 		}
 	}
 	podspec.Place(in.Tenant.Spec.Placement, &t.Spec)
-	podspec.Spread(in.Tenant.Spec.Placement, &t.Spec, tenant.Selector(p.name), p.component == tenant.Etcd)
-	err = in.completePod(p.component, r, &t)
+	podspec.Spread(in.Tenant.Spec.Placement, &t.Spec, tenant.Selector(name), component == tenant.Etcd)
+	err = in.completePod(component, r, &t)
 	if r >= RevisionIdle {
-		tuneForIdle(in.Tenant, p, &t.Spec)
+		tuneForIdle(in.Tenant, name, &t.Spec)
 	}
-	applyUserTuning(in.Tenant, p.component, &t.Spec.Containers[0])
+	user := tenant.ComponentSpec(in.Tenant, component)
+	podspec.OverrideProbes(&t.Spec.Containers[0], user.Probes)
+	setUserEnv(&t.Spec.Containers[0], user.Env)
 	return t, err
 }
 
@@ -141,34 +141,32 @@ func forbidEmptyStart(t *v1alpha1.TenantCluster, name string, pods *corev1.PodTe
 }
 
 // container returns a component's own container, and adds its volumes to the pod.
-func (in Input) container(p podSettings, r Revision, image string, pod *corev1.PodSpec) corev1.Container {
-	size := sizing.InitialSize(in.Tenant, p.component)
-	if in.Config.SizeInTemplate {
-		size = sizing.TemplateSize(in.Sizing, in.Tenant, p.sizingKey)
-	}
+func (in Input) container(name, image string, size sizing.Size, r Revision, pod *corev1.PodSpec) corev1.Container {
+	component := tenant.KindOf(name)
+	p := podSettingsOf[component]
 	c := corev1.Container{
-		Name: p.name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
-		Command: []string{p.component}, Args: in.argsAt(p.name, r),
+		Name: name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
+		Command: []string{component}, Args: in.argsAt(name, r),
 		Resources: size.Requirements(), ResizePolicy: inPlace, SecurityContext: podspec.ContainerSecurity(),
 		StartupProbe:   p.probe.httpGet(p.probe.live, 1, p.probe.startup),
-		LivenessProbe:  p.probe.httpGet(p.probe.live, 10, p.probe.failing),
+		LivenessProbe:  p.probe.httpGet(p.probe.live, 10, 60),
 		ReadinessProbe: p.probe.httpGet(p.probe.ready, 1, 3),
 	}
-	for _, name := range tenant.SortedKeys(p.ports) {
-		c.Ports = append(c.Ports, corev1.ContainerPort{Name: name, ContainerPort: p.ports[name], Protocol: corev1.ProtocolTCP})
+	for _, port := range tenant.SortedKeys(p.ports) {
+		c.Ports = append(c.Ports, corev1.ContainerPort{Name: port, ContainerPort: p.ports[port], Protocol: corev1.ProtocolTCP})
 	}
 	mount(pod, &c, podspec.EmptyDir("tmp"), tenant.TmpFolder)
 	for _, s := range p.secrets {
 		mount(pod, &c, podspec.SecretVolume(s, s), path.Join(tenant.PKIFolder, s))
 	}
-	switch p.component {
+	switch component {
 	case tenant.Etcd:
 		c.Env = podspec.PodNameEnv()
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: etcdnames.DataVolume, MountPath: etcdnames.MountPath})
 	case tenant.APIServer: // GOMEMLIMIT is derived from the size, which the admission policy sets on new pods.
 		c.Env = []corev1.EnvVar{{Name: sizing.GoMemLimit, Value: sizing.SoftLimit(size)}}
 	default:
-		mount(pod, &c, configMapVolume("conf", kubeconfigMap(p.component)), tenant.ConfFolder)
+		mount(pod, &c, configMapVolume("conf", kubeconfigMap(component)), tenant.ConfFolder)
 	}
 	return c
 }
@@ -284,18 +282,18 @@ var connectionHealthCheck = []corev1.EnvVar{
 }
 
 // tuneForIdle applies RevisionIdle, except for its flags: a lower idle cost and a faster failover.
-func tuneForIdle(t *v1alpha1.TenantCluster, p podSettings, pod *corev1.PodSpec) {
-	own := &pod.Containers[0]
-	own.Env = append(own.Env, sizing.RuntimeEnv(t.Spec.Preset, p.name)...)
+func tuneForIdle(t *v1alpha1.TenantCluster, name string, pod *corev1.PodSpec) {
+	component, own := tenant.KindOf(name), &pod.Containers[0]
+	own.Env = append(own.Env, sizing.RuntimeEnv(t.Spec.Preset, name)...)
 	podspec.MountSizingConfigMap(pod)
-	if p.component == tenant.Etcd || p.component == tenant.APIServer {
+	if component == tenant.Etcd || component == tenant.APIServer {
 		podspec.RelaxProbes(own, podspec.ServerReadiness)
 	} else {
 		podspec.RelaxProbes(own, podspec.ControllerReadiness)
-		own.StartupProbe.HTTPGet.Path = p.probe.ready // The first readiness probe then passes.
+		own.StartupProbe.HTTPGet.Path = podSettingsOf[component].probe.ready // The first readiness probe then passes.
 		own.Env = append(own.Env, connectionHealthCheck...)
 	}
-	if p.component == tenant.Etcd {
+	if component == tenant.Etcd {
 		etcdset.MountEnvFromConfigMaps(pod)
 	} else {
 		podspec.SetNodeLossTolerations(pod, nodeLossSeconds)
@@ -308,13 +306,6 @@ func tuneForIdle(t *v1alpha1.TenantCluster, p podSettings, pod *corev1.PodSpec) 
 		relaxTunnelProbes(tunnel)
 		tunnel.Env = append(tunnel.Env, podspec.MaxProcsEnv(tenant.APIServer))
 	}
-}
-
-// applyUserTuning gives a component's own container the environment and the probe timing of the spec.
-func applyUserTuning(t *v1alpha1.TenantCluster, component string, c *corev1.Container) {
-	spec := tenant.ComponentSpec(t, component)
-	podspec.OverrideProbes(c, spec.Probes)
-	setUserEnv(c, spec.Env)
 }
 
 func setUserEnv(c *corev1.Container, env []v1alpha1.EnvVar) {

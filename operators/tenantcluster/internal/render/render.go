@@ -23,6 +23,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -176,16 +177,18 @@ func (in Input) TemplateAt(component string, r Revision) (corev1.PodTemplateSpec
 	if r < RevisionPlatforms { // RevisionInitial ignores these settings, so setting them restarts no pod.
 		in.Config.PullSecrets, in.Config.OmitUserIDs, in.Config.Images.sharedOnly = nil, false, true
 	}
-	p := podSettingsOf[tenant.KindOf(component)]
-	p.component, p.name, p.sizingKey = tenant.KindOf(component), component, component
-	t, err := in.unhashedTemplate(p, r)
+	kind := tenant.KindOf(component)
+	size := sizing.InitialSize(in.Tenant, kind)
+	if in.Config.SizeInTemplate {
+		size = sizing.TemplateSize(in.Sizing, in.Tenant, component)
+	}
+	t, err := in.unhashedTemplate(component, size, r)
 	hashed := t
-	if err == nil && p.name != p.component {
-		p.name = p.component
-		hashed, err = in.unhashedTemplate(p, r)
+	if err == nil && component != kind {
+		hashed, err = in.unhashedTemplate(kind, size, r)
 	}
 	if err == nil {
-		t.Annotations[etcdset.HashAnnotation] = in.hashTemplate(hashed, p.secrets)
+		t.Annotations[etcdset.HashAnnotation] = in.hashTemplate(hashed, podSettingsOf[kind].secrets)
 	}
 	return t, err
 }
