@@ -40,9 +40,22 @@ func SecretVolume(name, secret string, items ...corev1.KeyToPath) corev1.Volume 
 	}}
 }
 
+// ConfigMapVolume has all keys of a ConfigMap.
+func ConfigMapVolume(name, configMap string) corev1.Volume {
+	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
+		LocalObjectReference: corev1.LocalObjectReference{Name: configMap}, DefaultMode: new(int32(0o440)),
+	}}}
+}
+
 // EmptyDir is a scratch volume.
 func EmptyDir(name string) corev1.Volume {
 	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}
+}
+
+// Mount adds a volume to a pod and to one of its containers. Only an emptyDir is writable.
+func Mount(pod *corev1.PodSpec, c *corev1.Container, volume corev1.Volume, at string) {
+	pod.Volumes = append(pod.Volumes, volume)
+	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volume.Name, MountPath: at, ReadOnly: volume.EmptyDir == nil})
 }
 
 // PodNameEnv sets POD_NAME.

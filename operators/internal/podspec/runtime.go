@@ -22,11 +22,7 @@ func MountSizingConfigMap(pod *corev1.PodSpec) { MountConfigMap(pod, SizingConfi
 
 // MountConfigMap mounts an optional ConfigMap into a pod's first container, at /etc/metapilot/<volume>.
 func MountConfigMap(pod *corev1.PodSpec, volume, name string) {
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{
-		ConfigMap: &corev1.ConfigMapVolumeSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true), DefaultMode: new(int32(0o440)),
-		},
-	}})
-	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts,
-		corev1.VolumeMount{Name: volume, MountPath: "/etc/metapilot/" + volume, ReadOnly: true})
+	optional := ConfigMapVolume(volume, name)
+	optional.ConfigMap.Optional = new(true)
+	Mount(pod, &pod.Containers[0], optional, "/etc/metapilot/"+volume)
 }

@@ -155,9 +155,9 @@ func (in Input) container(name, image string, size sizing.Size, r Revision, pod 
 	for _, port := range tenant.SortedKeys(p.ports) {
 		c.Ports = append(c.Ports, corev1.ContainerPort{Name: port, ContainerPort: p.ports[port], Protocol: corev1.ProtocolTCP})
 	}
-	mount(pod, &c, podspec.EmptyDir("tmp"), tenant.TmpFolder)
+	podspec.Mount(pod, &c, podspec.EmptyDir("tmp"), tenant.TmpFolder)
 	for _, s := range p.secrets {
-		mount(pod, &c, podspec.SecretVolume(s, s), path.Join(tenant.PKIFolder, s))
+		podspec.Mount(pod, &c, podspec.SecretVolume(s, s), path.Join(tenant.PKIFolder, s))
 	}
 	switch component {
 	case tenant.Etcd:
@@ -166,21 +166,9 @@ func (in Input) container(name, image string, size sizing.Size, r Revision, pod 
 	case tenant.APIServer: // GOMEMLIMIT is derived from the size, which the admission policy sets on new pods.
 		c.Env = []corev1.EnvVar{{Name: sizing.GoMemLimit, Value: sizing.SoftLimit(size)}}
 	default:
-		mount(pod, &c, configMapVolume("conf", kubeconfigMap(component)), tenant.ConfFolder)
+		podspec.Mount(pod, &c, podspec.ConfigMapVolume("conf", kubeconfigMap(component)), tenant.ConfFolder)
 	}
 	return c
-}
-
-// mount adds a volume to a pod and to one of its containers. Only an emptyDir is writable.
-func mount(pod *corev1.PodSpec, c *corev1.Container, volume corev1.Volume, at string) {
-	pod.Volumes = append(pod.Volumes, volume)
-	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volume.Name, MountPath: at, ReadOnly: volume.EmptyDir == nil})
-}
-
-func configMapVolume(name, configMap string) corev1.Volume {
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-		LocalObjectReference: corev1.LocalObjectReference{Name: configMap}, DefaultMode: new(int32(0o440)),
-	}}}
 }
 
 // applyRevisionPlatforms adds what RevisionPlatforms changes in a container: a capability, error logs and probe timeouts.

@@ -56,8 +56,8 @@ func (in Input) addAPIGateway(r Revision, t *corev1.PodTemplateSpec) error {
 	args := apiGatewayArgs(r, server.Args, *t.Spec.TerminationGracePeriodSeconds)
 	sidecar := apiGatewayContainer(in.Config.APIGatewayImage, args)
 	in.sizeSidecar(&sidecar, spec.MemoryLimit)
+	podspec.Mount(&t.Spec, &sidecar, apiGatewayVolume(), apiGatewayFolder)
 	t.Spec.Containers = append(t.Spec.Containers, sidecar)
-	t.Spec.Volumes = append(t.Spec.Volumes, apiGatewayVolumes()...)
 	return nil
 }
 
@@ -70,7 +70,6 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 		VolumeMounts: []corev1.VolumeMount{
 			{Name: credential.APIServerServing, MountPath: path.Join(tenant.PKIFolder, credential.APIServerServing), ReadOnly: true},
 			{Name: credential.FrontProxyClient, MountPath: path.Join(tenant.PKIFolder, credential.FrontProxyClient), ReadOnly: true},
-			{Name: gatewayrules.ConfigMap, MountPath: apiGatewayFolder, ReadOnly: true},
 		},
 		StartupProbe:   health.httpGet("/api-gateway/healthz", 1, 60),
 		LivenessProbe:  health.httpGet("/api-gateway/healthz", 10, 60),
@@ -120,19 +119,17 @@ func uncachedResources(server config.Flags) (resources []string) {
 	return resources
 }
 
-func apiGatewayVolumes() []corev1.Volume {
+func apiGatewayVolume() corev1.Volume {
 	annotation := corev1.DownwardAPIVolumeFile{Path: "annotation.json", FieldRef: &corev1.ObjectFieldSelector{
 		APIVersion: "v1", FieldPath: "metadata.annotations['" + gatewayrules.Annotation + "']",
 	}}
-	sources := []corev1.VolumeProjection{
+	rules := &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
 		{DownwardAPI: &corev1.DownwardAPIProjection{Items: []corev1.DownwardAPIVolumeFile{annotation}}},
 		{ConfigMap: &corev1.ConfigMapProjection{
 			LocalObjectReference: corev1.LocalObjectReference{Name: gatewayrules.ConfigMap}, Optional: new(true),
 		}},
-	}
-	return []corev1.Volume{
-		{Name: gatewayrules.ConfigMap, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}},
-	}
+	}}
+	return corev1.Volume{Name: gatewayrules.ConfigMap, VolumeSource: corev1.VolumeSource{Projected: rules}}
 }
 
 // sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template.
@@ -212,10 +209,10 @@ func (in Input) extraContainer(spec v1alpha1.ExtraComponent, pod *corev1.PodSpec
 		Resources: in.auxiliarySize(component, spec.MemoryLimit), SecurityContext: podspec.ContainerSecurity(),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 	}
-	mount(pod, &container, podspec.EmptyDir(name+"-tmp"), tenant.TmpFolder)
+	podspec.Mount(pod, &container, podspec.EmptyDir(name+"-tmp"), tenant.TmpFolder)
 	if spec.Kubeconfig {
-		mount(pod, &container, podspec.SecretVolume(name+"-pki", name), path.Join(tenant.PKIFolder, name))
-		mount(pod, &container, configMapVolume(name+"-conf", kubeconfigMap(name)), tenant.ConfFolder)
+		podspec.Mount(pod, &container, podspec.SecretVolume(name+"-pki", name), path.Join(tenant.PKIFolder, name))
+		podspec.Mount(pod, &container, podspec.ConfigMapVolume(name+"-conf", kubeconfigMap(name)), tenant.ConfFolder)
 		container.Env = []corev1.EnvVar{{Name: "KUBECONFIG", Value: path.Join(tenant.ConfFolder, "kubeconfig")}}
 	}
 	config.MountFiles(in.extraFiles(spec), name+"-"+config.FilesVolume, pod, &container)

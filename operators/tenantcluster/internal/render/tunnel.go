@@ -98,7 +98,7 @@ func (in Input) addTunnel(t *corev1.PodTemplateSpec) error {
 	}
 	const configVolume, socketVolume = "konnectivity-config", "konnectivity-socket"
 	t.Spec.Volumes = append(t.Spec.Volumes, podspec.EmptyDir(socketVolume),
-		configMapVolume(configVolume, expose.TunnelService), podspec.SecretVolume(expose.TunnelServer, expose.TunnelServer))
+		podspec.ConfigMapVolume(configVolume, expose.TunnelService), podspec.SecretVolume(expose.TunnelServer, expose.TunnelServer))
 	shared := []corev1.VolumeMount{
 		{Name: socketVolume, MountPath: expose.TunnelSocketFolder},
 		{Name: configVolume, MountPath: expose.TunnelConfigFolder, ReadOnly: true},
