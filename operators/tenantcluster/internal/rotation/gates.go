@@ -34,15 +34,14 @@ func phaseBlocker(in Input, name v1alpha1.Credential) string {
 	r := credential.KeyringOf(in.Keys).Rotation(name)
 	phaseWait := ""
 	switch {
+	case isAsleep(in.Tenant):
+		return "waiting for the tenant to wake from hibernation"
 	case r.Phase == v1alpha1.RotationWaitingForClients:
 		phaseWait = awaitedClients(in, name, r)
 	case r.Phase == v1alpha1.RotationRewriting && !progressOf(in, name).Done:
 		phaseWait = cmp.Or(progressOf(in, name).Message, "rewriting objects")
 	case r.Phase == v1alpha1.RotationRetiring && AwaitedPods(in) == "":
 		phaseWait = awaitedRemoval(in, name, r)
-	}
-	if isAsleep(in.Tenant) {
-		return "waiting for the tenant to wake from hibernation"
 	}
 	// These checks cover all rotations, so that rotations that started together advance together and share pod restarts.
 	return cmp.Or(phaseWait, awaitedCredentials(in), AwaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))

@@ -66,13 +66,6 @@ func annotationValue(in credential.Input, name string) string {
 	}
 }
 
-// leafCertsAreOutdated reports whether a pod that started now could mount certificates of the previous phase.
-func leafCertsAreOutdated(in credential.Input) bool {
-	return credential.LacksKeyring(in) || slices.ContainsFunc(outdatedCredentials(in), func(r credential.Request) bool {
-		return !r.Beside && r.Name != credential.Admin // Beside marks a certificate that no pod mounts.
-	})
-}
-
 // outdatedCredentials lists the CAs, keys and certificates that do not match the phase of their rotation yet.
 func outdatedCredentials(in credential.Input) []credential.Request {
 	if credential.KeyringOf(in) == nil {
@@ -86,10 +79,12 @@ func outdatedCredentials(in credential.Input) []credential.Request {
 	})
 }
 
-// AwaitsKeys reports whether a component's new pods would lack a key or a certificate.
+// AwaitsKeys reports whether a component's new pods would lack a key, or could mount certificates of the previous phase.
 func AwaitsKeys(in credential.Input, component string, hasAPIServer bool) bool {
 	awaitsFirstKey := component == tenant.APIServer && !hasAPIServer && in.Tenant.Spec.Encryption != nil && len(EncryptionOf(in).Keys) == 0
-	return awaitsFirstKey || leafCertsAreOutdated(in)
+	return awaitsFirstKey || credential.LacksKeyring(in) || slices.ContainsFunc(outdatedCredentials(in), func(r credential.Request) bool {
+		return !r.Beside && r.Name != credential.Admin // Beside marks a certificate that no pod mounts.
+	})
 }
 
 // mountedSecrets returns, by volume, the Secrets with the keys that pods mount. They are named after their content: a

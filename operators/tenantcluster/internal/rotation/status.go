@@ -33,21 +33,19 @@ func Status(in Input, s *v1alpha1.TenantClusterStatus, desired []metav1.Conditio
 func statusOfRotation(in Input, name v1alpha1.Credential) v1alpha1.RotationStatus {
 	r, isEncryption := credential.KeyringOf(in.Keys).Rotation(name), name == v1alpha1.CredentialEncryptionKey
 	s := v1alpha1.RotationStatus{Name: name, ID: r.ID, Phase: r.Phase, Since: new(tenant.TimeOf(r.Since))}
-	pending := v1alpha1.RotationStatus{
-		Name: name, ID: in.Tenant.RotationRequest(name).ID, Phase: v1alpha1.RotationPending,
-		Message: cmp.Or(cannotStartRotation(in), "starting"),
+	pending := func(message string) v1alpha1.RotationStatus {
+		id := in.Tenant.RotationRequest(name).ID
+		return v1alpha1.RotationStatus{Name: name, ID: id, Phase: v1alpha1.RotationPending, Message: message}
 	}
 	switch {
 	case r.Running():
 		s.Message = cmp.Or(phaseBlocker(in, name), "entering the next phase")
 	case isEncryption && encryptionChanges(in):
-		pending.Message = cmp.Or(cannotStartEncryption(in), pending.Message)
-		return pending
+		return pending(cmp.Or(cannotStartEncryption(in), "starting"))
+	case isEncryption && isRequested(in, name):
+		return pending("there is no key to rotate, because spec.encryption is not set")
 	case isRequested(in, name):
-		if isEncryption {
-			pending.Message = "there is no key to rotate, because spec.encryption is not set"
-		}
-		return pending
+		return pending(cmp.Or(cannotStartRotation(in), "starting"))
 	}
 	return s
 }
