@@ -102,18 +102,15 @@ func Digest(public []byte) string {
 }
 
 func (r Rotation) check(name v1alpha1.Credential) error {
-	overlap := []v1alpha1.RotationPhase{
-		v1alpha1.RotationPreparing, v1alpha1.RotationSwitching, v1alpha1.RotationWaitingForClients,
-	}
-	others := []v1alpha1.RotationPhase{v1alpha1.RotationRewriting, v1alpha1.RotationRetiring, v1alpha1.RotationCompleted}
-	if !slices.Contains(slices.Concat(overlap, others), r.Phase) {
+	switch r.Phase {
+	case v1alpha1.RotationPreparing, v1alpha1.RotationSwitching, v1alpha1.RotationWaitingForClients:
+		hasBoth := r.Overlaps() && len(r.Old.Private) > 0 && len(r.New.Private) > 0 && Digest(r.New.Public) == r.Newest()
+		if !hasBoth && name != v1alpha1.CredentialEncryptionKey {
+			return errors.New("lacks its old or its new key")
+		}
+	case v1alpha1.RotationRewriting, v1alpha1.RotationRetiring, v1alpha1.RotationCompleted:
+	default:
 		return fmt.Errorf("has the unknown phase %q", r.Phase)
-	}
-	if name == v1alpha1.CredentialEncryptionKey || !slices.Contains(overlap, r.Phase) {
-		return nil
-	}
-	if !r.Overlaps() || len(r.Old.Private) == 0 || len(r.New.Private) == 0 || Digest(r.New.Public) != r.Newest() {
-		return errors.New("lacks its old or its new key")
 	}
 	return nil
 }
