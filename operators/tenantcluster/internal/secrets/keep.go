@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -183,11 +182,11 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 		result.Namespace = b.Namespace
 	}
 	for _, name := range bundledNames(b.Secrets[v1alpha1.KeyringSecret] != nil) {
-		digest, err := checkCopy(name, b.Secrets[name])
-		if err != nil {
-			return invalid("%s in the bundle is invalid: %v", name, err)
+		c := checkCopy(name, b.Secrets[name])
+		if c.Fault != "" {
+			return invalid("%s in the bundle is invalid: %s", name, c.Fault)
 		}
-		result.Digests[name] = digest
+		result.Digests[name] = c.Digest
 	}
 	if result.Namespace == "" && s.Annotations[v1alpha1.OwnCredentialsAnnotation] != "" {
 		for _, name := range plan.AuthorityNames() {
@@ -197,16 +196,13 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 	return result, b.Secrets
 }
 
-// checkCopy validates a copy of a CA or key, and returns its digest. That covers only the public part of a key pair.
-func checkCopy(name string, data map[string][]byte) (string, error) {
+// checkCopy validates a copy of a CA or key. Its digest covers only the public part of a key pair.
+func checkCopy(name string, data map[string][]byte) plan.Credential {
 	c := validateProtected(name, data)
-	if c.Fault != "" {
-		return "", errors.New(c.Fault)
+	if c.Fault == "" && name == plan.ServiceAccount && !IsKeyPair(data[publicKey], data[privateKey]) {
+		c.Fault = "the private key does not match the public key"
 	}
-	if name == plan.ServiceAccount && !IsKeyPair(data[publicKey], data[privateKey]) {
-		return "", errors.New("the private key does not match the public key")
-	}
-	return c.Digest, nil
+	return c
 }
 
 // IsKeyPair reports whether the private key belongs to one of the public keys.
@@ -293,8 +289,8 @@ func (v *Vault) keptCopies() (plan.CredentialCopy, tenantbundle.Secrets) {
 	data := tenantbundle.Secrets{}
 	for _, name := range bundledNames(true) {
 		if s := v.secrets[name+keptSuffix]; s != nil {
-			if digest, err := checkCopy(name, s.Data); err == nil {
-				kept.Digests[name], data[name] = digest, s.Data
+			if c := checkCopy(name, s.Data); c.Fault == "" {
+				kept.Digests[name], data[name] = c.Digest, s.Data
 			}
 		}
 	}
