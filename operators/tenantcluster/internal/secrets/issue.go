@@ -143,10 +143,8 @@ func (v *Vault) write(ctx context.Context, request plan.Request, data map[string
 }
 
 func (v *Vault) secret(request plan.Request) *corev1.Secret {
-	s := &corev1.Secret{Type: corev1.SecretTypeTLS}
-	s.Name, s.Namespace, s.Labels = request.Name, plan.Namespace(v.tenant), plan.Labels(v.tenant)
+	s := &corev1.Secret{ObjectMeta: tenant.Meta(v.tenant, request.Name, ""), Type: corev1.SecretTypeTLS}
 	s.Labels[KindLabel] = string(request.Kind)
-	s.Annotations = plan.KeepAnnotations()
 	s.Annotations[requestAnnotation] = request.Key()
 	if request.Kind != plan.Leaf {
 		s.Immutable, s.Finalizers = new(request.Kind != plan.Keyring), []string{keepFinalizer}

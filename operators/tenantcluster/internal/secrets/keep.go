@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -304,11 +305,8 @@ func (v *Vault) WriteBundle(ctx context.Context, identity *v1alpha1.TenantIdenti
 		return err
 	}
 	_, err = v.client.ApplyAll(ctx, []metav1.Object{&corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: plan.Namespace(v.tenant), Name: v1alpha1.CredentialsBundleSecret,
-			Labels: plan.Labels(v.tenant), Annotations: plan.KeepAnnotations(),
-		},
-		Type: corev1.SecretTypeOpaque, Data: map[string][]byte{v1alpha1.CredentialsBundleKey: raw},
+		ObjectMeta: tenant.Meta(v.tenant, v1alpha1.CredentialsBundleSecret, ""),
+		Type:       corev1.SecretTypeOpaque, Data: map[string][]byte{v1alpha1.CredentialsBundleKey: raw},
 	}})
 	return err
 }
