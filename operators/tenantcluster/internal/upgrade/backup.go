@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,27 +43,22 @@ func (m *upgrader) backUp() {
 			m.Backups, m.Request = append(m.Backups, b.Name), request
 		}
 	}
-	switch skipped := SkipsCheck(m.Tenant, v1alpha1.CheckBackup); {
-	case skipped && len(failed) > 0:
+	switch {
+	case len(failed) > 0 && SkipsCheck(m.Tenant, v1alpha1.CheckBackup):
 		m.Status.Skipped = append(slices.DeleteFunc(m.Status.Skipped, isBackupBlocker), BlockersOf(failed)...)
-		m.beginRollout(append(stored, "the Backup check failed and was skipped"))
+		stored = append(stored, "the Backup check failed and was skipped")
 	case len(failed) > 0:
 		m.block(failed)
+		return
 	case len(waiting) > 0:
 		m.Status.Message, m.Status.BlockedBy = "waiting for a snapshot from EtcdBackup "+strings.Join(waiting, " and "), nil
-	case len(stored) == 0:
-		m.beginRollout([]string{"none, because " + noBackupMessage})
-	default:
-		m.beginRollout(stored)
+		return
 	}
+	m.Status.Backup = cmp.Or(strings.Join(stored, "; "), "none, because "+noBackupMessage)
+	m.rollOut()
 }
 
 func isBackupBlocker(b v1alpha1.UpgradeBlocker) bool { return b.Name == v1alpha1.CheckBackup }
-
-func (m *upgrader) beginRollout(backup []string) {
-	m.Status.Backup = strings.Join(backup, "; ")
-	m.rollOut()
-}
 
 func (m *upgrader) snapshotFailure(b v1alpha1.EtcdBackup) []FailedCheck {
 	if m.Now.Sub(m.Status.PhaseStartedAt.Time) < UpgradeBackupGrace && !tenant.IsTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
