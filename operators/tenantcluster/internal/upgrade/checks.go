@@ -125,10 +125,7 @@ func (in Planner) checkControlPlane() []FailedCheck {
 func (in Planner) checkEtcd() (failed []FailedCheck) {
 	e := in.MainEtcd()
 	size, alarm := e.DBSizeAndAlarm()
-	quota, unhealthy := configuredEtcdQuota(in.Args(tenant.Etcd)), in.unhealthyEtcd()
-	if e.Target != nil {
-		quota = targetQuota(e.Target)
-	}
+	quota, unhealthy := in.etcdQuota(), in.unhealthyEtcd()
 	if c := in.EtcdHealthy(e); e.MovedTo() != "" && c.Status != metav1.ConditionTrue && alarm == "" {
 		unhealthy = c.Message
 	}
@@ -165,21 +162,21 @@ func (in Planner) unhealthyEtcd() string {
 	return "unhealthy: " + strings.Join(slices.Compact(unhealthy), ", ")
 }
 
-func configuredEtcdQuota(args []string) int64 {
+// etcdQuota is that of the main etcd or, after a migration, of its target. It is 0 for an imported target.
+func (in Planner) etcdQuota() int64 {
+	var args []string
+	switch target := in.MainEtcd().Target; {
+	case target == nil:
+		args = in.Args(tenant.Etcd)
+	case target.Spec.Managed == nil:
+		return 0
+	default:
+		for _, arg := range target.Spec.Managed.ExtraArgs {
+			args = append(args, arg.Name+"="+arg.Value)
+		}
+	}
 	quota, _ := strconv.ParseInt(config.ParseArgs(args).Last(config.QuotaFlag), 0, 64)
 	return cmp.Or(max(quota, 0), config.DefaultQuota)
-}
-
-// targetQuota is that of a migration's target, or 0 for an imported one.
-func targetQuota(target *v1alpha1.EtcdCluster) int64 {
-	if target.Spec.Managed == nil {
-		return 0
-	}
-	var args []string
-	for _, arg := range target.Spec.Managed.ExtraArgs {
-		args = append(args, arg.Name+"="+arg.Value)
-	}
-	return configuredEtcdQuota(args)
 }
 
 // checkTemplates checks each component at the target version. The reasons are those of any other invalid template.
