@@ -30,17 +30,17 @@ func ReadPod(p *corev1.Pod, component string) plan.Pod {
 		}),
 	}
 	detail := readConditions(&pod, p)
-	status := relevantContainer(p, component)
+	own := podresize.Status(p, component)
+	status := relevantContainer(p, own)
 	if status != nil {
 		detail = cmp.Or(readContainer(&pod, status), detail)
 	}
-	own := podresize.Status(p, component)
 	if own != nil {
 		pod.Running = own.State.Running != nil
 		pod.Started = own.Started != nil && *own.Started
 		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
 	}
-	if status == nil || own == nil || status.Name == own.Name {
+	if own == nil || status.Name == own.Name {
 		pod.Why = whyNotReady(pod, agentpod.Truncate(detail))
 	} else {
 		pod.Why = whySidecarNotReady(pod, status, own.Ready, agentpod.Truncate(detail))
@@ -77,9 +77,8 @@ func whySidecarNotReady(pod plan.Pod, sidecar *corev1.ContainerStatus, component
 	return why
 }
 
-// relevantContainer is the component's container, unless another one keeps the pod from starting or from being ready.
-func relevantContainer(p *corev1.Pod, component string) *corev1.ContainerStatus {
-	own := podresize.Status(p, component)
+// relevantContainer is the component's own, unless another one keeps the pod from starting or from being ready.
+func relevantContainer(p *corev1.Pod, own *corev1.ContainerStatus) *corev1.ContainerStatus {
 	if own != nil && own.RestartCount > 0 && !own.Ready { // Its crashes may be why the sidecars fail.
 		return own
 	}
