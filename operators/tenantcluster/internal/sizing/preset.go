@@ -38,8 +38,8 @@ var Presets = map[v1alpha1.Preset]Preset{
 			tenant.Scheduler: {"kube-api-qps": "170", "kube-api-burst": "170"},
 		},
 		sizes: map[string]Size{
-			tenant.Etcd: presetSizeOf("500m", "1Gi", "4Gi"), tenant.APIServer: presetSizeOf("1", "2Gi", "4Gi"),
-			tenant.ControllerManager: presetSizeOf("200m", "512Mi", "2Gi"), tenant.Scheduler: presetSizeOf("200m", "256Mi", "1Gi"),
+			tenant.Etcd: NewSize("500m", "1Gi", "4Gi"), tenant.APIServer: NewSize("1", "2Gi", "4Gi"),
+			tenant.ControllerManager: NewSize("200m", "512Mi", "2Gi"), tenant.Scheduler: NewSize("200m", "256Mi", "1Gi"),
 		},
 	},
 	v1alpha1.PresetL: {
@@ -59,8 +59,8 @@ var Presets = map[v1alpha1.Preset]Preset{
 			tenant.Scheduler: {"kube-api-qps": "300", "kube-api-burst": "300"},
 		},
 		sizes: map[string]Size{
-			tenant.Etcd: presetSizeOf("2", "4Gi", "8Gi"), tenant.APIServer: presetSizeOf("4", "8Gi", "16Gi"),
-			tenant.ControllerManager: presetSizeOf("1", "2Gi", "4Gi"), tenant.Scheduler: presetSizeOf("1", "1Gi", "2Gi"),
+			tenant.Etcd: NewSize("2", "4Gi", "8Gi"), tenant.APIServer: NewSize("4", "8Gi", "16Gi"),
+			tenant.ControllerManager: NewSize("1", "2Gi", "4Gi"), tenant.Scheduler: NewSize("1", "1Gi", "2Gi"),
 		},
 	},
 	v1alpha1.PresetXL: {
@@ -81,13 +81,14 @@ var Presets = map[v1alpha1.Preset]Preset{
 			tenant.Scheduler: {"kube-api-qps": "500", "kube-api-burst": "500"},
 		},
 		sizes: map[string]Size{
-			tenant.Etcd: presetSizeOf("4", "8Gi", "16Gi"), tenant.APIServer: presetSizeOf("8", "16Gi", "32Gi"),
-			tenant.ControllerManager: presetSizeOf("2", "4Gi", "8Gi"), tenant.Scheduler: presetSizeOf("2", "2Gi", "4Gi"),
+			tenant.Etcd: NewSize("4", "8Gi", "16Gi"), tenant.APIServer: NewSize("8", "16Gi", "32Gi"),
+			tenant.ControllerManager: NewSize("2", "4Gi", "8Gi"), tenant.Scheduler: NewSize("2", "2Gi", "4Gi"),
 		},
 	},
 }
 
-func presetSizeOf(cpu, memory, limit string) Size {
+// NewSize parses a constant CPU request, memory request and memory limit. It panics if one is invalid.
+func NewSize(cpu, memory, limit string) Size {
 	return Size{
 		Requests: Amounts{CPU: resource.MustParse(cpu), Memory: resource.MustParse(memory)},
 		Limits:   Amounts{Memory: resource.MustParse(limit)},

@@ -25,10 +25,10 @@ type Amounts struct {
 // presetS has the initial CPU request, memory request and memory limit: an idle tenant's usage plus headroom (see
 // bench/README.md). The limit isolates tenants. CPU has none, to avoid throttling on an idle node.
 var presetS = map[string]Size{
-	tenant.Etcd:              presetSizeOf("50m", "96Mi", "512Mi"),
-	tenant.APIServer:         presetSizeOf("100m", "320Mi", "1Gi"),
-	tenant.ControllerManager: presetSizeOf("30m", "96Mi", "512Mi"),
-	tenant.Scheduler:         presetSizeOf("20m", "64Mi", "256Mi"),
+	tenant.Etcd:              NewSize("50m", "96Mi", "512Mi"),
+	tenant.APIServer:         NewSize("100m", "320Mi", "1Gi"),
+	tenant.ControllerManager: NewSize("30m", "96Mi", "512Mi"),
+	tenant.Scheduler:         NewSize("20m", "64Mi", "256Mi"),
 }
 
 // EffectiveSize is the initial size overridden by spec.sizing. If a request exceeds its limit, spec.sizing wins.

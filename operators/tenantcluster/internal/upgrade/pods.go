@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -26,10 +25,7 @@ const CheckLabel = "metapilot.io/upgrade-check"
 // checkPodRetry is how long a pod that was evicted, or rejected by its node, stays before the next attempt.
 const checkPodRetry = 30 * time.Second
 
-var checkPodSize = sizing.Size{
-	Requests: sizing.Amounts{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")},
-	Limits:   sizing.Amounts{Memory: resource.MustParse("256Mi")},
-}
+var checkPodSize = sizing.NewSize("10m", "32Mi", "256Mi")
 
 // Requirements are the costly observations that the next decision needs.
 type Requirements struct {
