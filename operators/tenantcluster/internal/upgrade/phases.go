@@ -239,20 +239,22 @@ func (m *upgrader) remainingAddons() string {
 	if workers == nil || !newVersion && !m.Status.PodTemplates {
 		return ""
 	}
-	if newVersion && workers.Version != m.Status.To.Kubernetes {
-		m.stallOnFailedAddon(workers.Addons)
+	overdue := m.Status.Phase == v1alpha1.UpgradeAddons && m.Now.Sub(m.Status.PhaseStartedAt.Time) >= addonRolloutLimit
+	switch outdated := OutdatedAddons(m.Tenant); {
+	case newVersion && workers.Version != m.Status.To.Kubernetes:
+		if overdue {
+			m.stallOnFailedAddon(workers.Addons)
+		}
 		return "waiting for the add-ons to be applied for " + m.Status.To.Kubernetes + "; see status.workers.addons"
-	}
-	if outdated := OutdatedAddons(m.Tenant); len(outdated) > 0 {
+	case len(outdated) > 0:
 		return "updating " + strings.Join(outdated, " and ")
+	case overdue:
+		return ""
 	}
 	return m.rollingAddon(workers.Addons)
 }
 
 func (m *upgrader) rollingAddon(addons []v1alpha1.AddonStatus) string {
-	if m.Status.Phase == v1alpha1.UpgradeAddons && m.Now.Sub(m.Status.PhaseStartedAt.Time) >= addonRolloutLimit {
-		return ""
-	}
 	for _, a := range addons {
 		switch {
 		case a.State != v1alpha1.AddonProgressing: // It is not rolling out.
@@ -267,9 +269,6 @@ func (m *upgrader) rollingAddon(addons []v1alpha1.AddonStatus) string {
 
 // stallOnFailedAddon reports an add-on that keeps the upgrade from ending, and with it rotations and further upgrades.
 func (m *upgrader) stallOnFailedAddon(addons []v1alpha1.AddonStatus) {
-	if m.Status.Phase != v1alpha1.UpgradeAddons || m.Now.Sub(m.Status.PhaseStartedAt.Time) < addonRolloutLimit {
-		return
-	}
 	for _, a := range addons {
 		if a.State == v1alpha1.AddonFailed && (a.Name == tenant.KubeProxy || a.Name == bootstrapAddon) {
 			m.Stall = tenant.Stall(v1alpha1.UpgradeBlockedReason,
