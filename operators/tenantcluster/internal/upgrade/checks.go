@@ -33,13 +33,6 @@ func StallingCheck(name v1alpha1.UpgradeCheck, message string) FailedCheck {
 	return FailedCheck{Name: name, Message: message, Reason: v1alpha1.UpgradeBlockedReason}
 }
 
-// CheckResult is the outcome of all checks.
-type CheckResult struct {
-	Failed  []FailedCheck
-	Skipped []v1alpha1.UpgradeBlocker
-	Waiting string // what has no result yet
-}
-
 // SkipsCheck reports whether the spec skips a check.
 func SkipsCheck(t *v1alpha1.TenantCluster, name v1alpha1.UpgradeCheck) bool {
 	return slices.Contains(Spec(t).SkipChecks, name)
@@ -71,27 +64,25 @@ var inspectedChecks = []v1alpha1.UpgradeCheck{
 	v1alpha1.CheckNodeSkew, v1alpha1.CheckRemovedAPIs, v1alpha1.CheckWebhooks, v1alpha1.CheckSurgePod,
 }
 
-// runChecks evaluates all checks for the target that checkTarget returns.
-func (in Planner) runChecks(r disruption.Running) (result CheckResult) {
-	target, _ := in.checkTarget()
-	result.Failed = CheckOperations(r) // These cannot be skipped.
-	var all []FailedCheck
-	if in.Requested.Awake() {
-		podFailures, waiting := in.checkPodResults(in.wantedCheckPods())
-		result.Waiting = waiting
-		all = slices.Concat(in.checkControlPlane(), in.checkEtcd(), checkTemplates(target), podFailures,
-			CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
+// runChecks evaluates all checks for the target that checkTarget returns. waiting describes what has no result yet.
+func (in Planner) runChecks(r disruption.Running) (failed []FailedCheck, skipped []v1alpha1.UpgradeBlocker, waiting string) {
+	failed = CheckOperations(r) // These cannot be skipped.
+	if !in.Requested.Awake() {
+		return failed, nil, ""
 	}
-	var skipped []FailedCheck
+	target, _ := in.checkTarget()
+	podFailures, waiting := in.checkPodResults(in.wantedCheckPods())
+	all := slices.Concat(in.checkControlPlane(), in.checkEtcd(), checkTemplates(target), podFailures,
+		CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
+	var ignored []FailedCheck
 	for _, f := range all {
 		if SkipsCheck(in.Tenant, f.Name) {
-			skipped = append(skipped, f)
+			ignored = append(ignored, f)
 		} else {
-			result.Failed = append(result.Failed, f)
+			failed = append(failed, f)
 		}
 	}
-	result.Skipped = BlockersOf(skipped)
-	return result
+	return failed, BlockersOf(ignored), waiting
 }
 
 // operationChecks maps each running operation to the preflight check that fails because of it.

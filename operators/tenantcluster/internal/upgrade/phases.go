@@ -121,23 +121,23 @@ func (m *upgrader) preflight() {
 	if dryRunRequest(m.Tenant) != "" { // A dry run of the checks goes first.
 		return
 	}
-	result := m.runChecks(m.running)
+	failed, skipped, waiting := m.runChecks(m.running)
 	if m.Seen.Inspected {
 		m.Status.CheckedAt = new(tenant.TimeOf(m.Now))
 	}
 	switch {
-	case len(result.Failed) > 0 && m.Status.Phase == v1alpha1.UpgradeQueued:
+	case len(failed) > 0 && m.Status.Phase == v1alpha1.UpgradeQueued:
 		m.startIfRequested() // A new attempt frees the slot that the UpgradePolicy gave this one.
-	case len(result.Failed) > 0:
-		m.Status.Skipped = result.Skipped
-		m.block(result.Failed)
-	case result.Waiting != "":
-		m.Status.Message, m.Status.BlockedBy = result.Waiting, nil
+	case len(failed) > 0:
+		m.Status.Skipped = skipped
+		m.block(failed)
+	case waiting != "":
+		m.Status.Message, m.Status.BlockedBy = waiting, nil
 	case len(m.Seen.WaitsFor) > 0:
-		m.Status.Skipped = result.Skipped
+		m.Status.Skipped = skipped
 		m.enter(v1alpha1.UpgradeQueued, m.waitingForPolicies())
 	default:
-		m.Status.Skipped, m.Status.StartedAt = result.Skipped, new(tenant.TimeOf(m.Now))
+		m.Status.Skipped, m.Status.StartedAt = skipped, new(tenant.TimeOf(m.Now))
 		m.enter(v1alpha1.UpgradeBackup, "requesting a snapshot")
 	}
 }

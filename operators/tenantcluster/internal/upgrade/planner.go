@@ -295,11 +295,11 @@ func (in Planner) dryRunResult(r disruption.Running) *v1alpha1.UpgradeCheckStatu
 	if s.Error != "" {
 		return s
 	}
-	result := in.runChecks(r)
-	if result.Waiting != "" {
+	failed, skipped, waiting := in.runChecks(r)
+	if waiting != "" {
 		return in.Tenant.Status.UpgradeCheck
 	}
-	s.BlockedBy, s.Skipped = BlockersOf(result.Failed), result.Skipped
+	s.BlockedBy, s.Skipped = BlockersOf(failed), skipped
 	return s
 }
 
