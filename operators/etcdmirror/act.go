@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,15 +13,12 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
 	"github.com/metapilot/metapilot/operators/internal/member"
-	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 func (r *Reconciler) act(ctx context.Context, s *state, p *plan.Plan) error {
@@ -90,33 +86,10 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 			return err
 		}
 	}
-	set := s.newLearner(r.Config, p)
-	if err := r.apply(ctx, s, append(secrets, s.newService(), set)...); err != nil || s.learner == nil {
+	if err := r.apply(ctx, s, append(secrets, s.newService())...); err != nil {
 		return err
 	}
-	return r.rollOutLearner(ctx, s, p, set)
-}
-
-// rollOutLearner replaces the learner's pod by the rules for any etcd's, and reports what keeps it from that.
-func (r *Reconciler) rollOutLearner(ctx context.Context, s *state, p *plan.Plan, set *appsv1.StatefulSet) error {
-	w := etcdset.Workload{
-		Now: s.Now, Spec: etcdset.Spec{Meta: set.ObjectMeta, Template: &set.Spec.Template}, Deployed: etcdset.ReadDeployed(s.learner),
-		Cluster: &v1alpha1.EtcdCluster{}, // The operations of neither cluster hold a learner back.
-	}
-	rollout := member.Rollout{
-		Client: r.Client, Direct: r.Direct, StatefulSet: s.learner, PodsByName: map[string]*corev1.Pod{},
-		Replacement: podresize.Replacement{Owner: s.learner, Container: set.Spec.Template.Spec.Containers[0].Name},
-	}
-	for i, pod := range s.pods {
-		rollout.PodsByName[pod.Name], w.Pods = &s.pods[i], append(w.Pods, etcdset.ReadPod(&pod))
-	}
-	rollout.Check(ctx, &w)
-	step, problem := etcdset.DecideLearner(w)
-	if problem.Reason != "" {
-		p.Conditions = append(p.Conditions, phase.Stall(problem.Reason, problem.Message).Conditions()...)
-	}
-	_, err := rollout.Restart(ctx, w, step)
-	return errors.Join(rollout.DryRunErr, err)
+	return r.rollOutLearner(ctx, s, p, s.newLearner(r.Config, p))
 }
 
 func (r *Reconciler) remove(ctx context.Context, s *state) error {

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/prometheus/common/expfmt"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -23,6 +25,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 const ends = "source: {name: prod}, target: {name: standby}"
@@ -154,6 +157,11 @@ func testLearnerUnderQuota(f *fixture) {
 	if now := f.learnerPod(); now.UID != before.UID {
 		t.Fatal("the learner's pod was deleted, although its replacement is rejected")
 	}
+	set := &appsv1.StatefulSet{}
+	must(t, f.Get(ctx, client.ObjectKey{Name: "dr-learner"}, set))
+	if set.Spec.Template.Annotations[etcdset.HashAnnotation] != before.Annotations[etcdset.HashAnnotation] {
+		t.Error("a lost pod could not come back, because the StatefulSet has the rejected template")
+	}
 	setQuota("256Mi", "256Mi")
 	etcdtest.Eventually(t, func(ctx context.Context) error {
 		if err := f.Get(ctx, client.ObjectKeyFromObject(before), &corev1.Pod{}); !apierrors.IsNotFound(err) {
@@ -161,6 +169,14 @@ func testLearnerUnderQuota(f *fixture) {
 		}
 		return nil
 	})
+	must(t, f.Create(ctx, &corev1.Event{ // The quota still counts the old pod when the StatefulSet controller creates the new one.
+		ObjectMeta: metav1.ObjectMeta{Name: "failed"}, InvolvedObject: corev1.ObjectReference{Namespace: set.Namespace, UID: set.UID},
+		Reason: v1alpha1.FailedCreateReason, Message: "Create Pod dr-learner-0 in StatefulSet dr-learner failed: exceeded quota",
+	}))
+	f.await("dr", v1alpha1.FailedCreateReason, "Create Pod dr-learner-0")
+	if s := f.mirror.Status; apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.StalledCondition) && time.Since(s.PhaseStartTime.Time) < creationGrace {
+		t.Errorf("the promotion is Stalled at once: %v", s.Conditions)
+	}
 	setQuota("256Mi", "0")
 	f.runRestore()
 	f.await("dr", "Promoted", "")

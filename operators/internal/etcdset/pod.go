@@ -42,8 +42,10 @@ type Pod struct {
 	NeedsResize bool
 	// Stuck is set with NeedsResize if the member runs, but stays unready without a larger memory limit.
 	Stuck bool
-	// Pinned is true for an only member whose replacement could not be scheduled, because of a drain of its node.
+	// Pinned is true for an only voter whose replacement could not be scheduled, because of a drain of its node.
 	Pinned bool
+	// Admitted is true if admission has accepted its replacement in a dry run.
+	Admitted bool
 	// Healthy and Leader are what a probe of the member has found.
 	Healthy, Leader bool
 }

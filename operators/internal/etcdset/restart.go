@@ -11,12 +11,14 @@ import (
 // nextRestart picks the member to restart, once the StatefulSet has the template with this hash. With changesSoon,
 // another template is about to follow, so only a broken or stuck member is restarted, and no healthy one restarts twice.
 func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
-	if rescue := w.NextRescue(); rescue != (disruption.Step{}) || w.Deployed.Hash != hash || !w.canCreatePods() {
+	if rescue := w.NextRescue(); rescue.Restart != "" || w.Deployed.Hash != hash || w.Deployed.Unobserved || w.Refusal != "" {
 		return rescue
 	}
 	members := w.members()
 	next := disruption.Of(w.Tenant, w.Cluster).Next(disruption.Rollout, members)
 	switch {
+	case w.pod(next.Restart).Pinned:
+		return disruption.Step{Wait: keepingPinned(next.Restart) + ", or empty it with metapilot nodes drain"}
 	case slices.Contains(w.DeletedClaims, next.Restart):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
 	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
@@ -25,18 +27,17 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	return next
 }
 
+func keepingPinned(pod string) string {
+	return "keeping " + pod + ", because its volume is local to a node that takes no new pods; uncordon or untaint the node"
+}
+
 // NextRescue picks a member that needs a rescue, ahead of any rollout. Of the Spec it needs only the name, so a member
 // gets its memory also while no new Spec can be applied.
 func (w Workload) NextRescue() disruption.Step {
-	if !w.canCreatePods() {
-		return disruption.Step{}
-	}
-	if w.isPinned() {
-		return disruption.Step{Wait: "keeping " + w.Pods[0].Name + ", because its volume is local to a node that takes no new " +
-			"pods; uncordon or untaint the node, or empty it with metapilot nodes drain"}
-	}
 	for _, name := range disruption.Of(w.Tenant, w.Cluster).MembersToRescue(w.members(), true) {
-		if w.NeedsRescue(name) && !slices.Contains(w.DeletedClaims, name) {
+		pod := w.pod(name)
+		comesBack := !w.Deployed.Unobserved && (pod.Admitted || w.Refusal == "") && !pod.Pinned && !slices.Contains(w.DeletedClaims, name)
+		if w.NeedsRescue(name) && comesBack {
 			return disruption.Step{Restart: name}
 		}
 	}
@@ -45,23 +46,26 @@ func (w Workload) NextRescue() disruption.Step {
 
 // NeedsRescue reports whether a member has stopped or is stuck, and can get its size only in a new pod.
 func (w Workload) NeedsRescue(member string) bool {
-	return slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == member && p.NeedsResize && !p.Ready && (p.Stuck || !p.Running) })
+	p := w.pod(member)
+	return p.NeedsResize && !p.Ready && (p.Stuck || !p.Running)
 }
 
-func (w Workload) canCreatePods() bool { return !w.Deployed.Unobserved && w.Refusal == "" }
-
-func (w Workload) isPinned() bool { return len(w.Pods) == 1 && w.Pods[0].Pinned }
-
-// DecideLearner is Decide for a learner of a cluster that runs elsewhere, once its StatefulSet has Spec.Template. It has no
-// bootstrap, quorum or budget, and no rollback, because a promotion changes its template for good.
-func DecideLearner(w Workload) (disruption.Step, Problem) {
-	hash := w.Spec.Template.Annotations[HashAnnotation]
-	step := w.nextRestart(hash, false)
-	switch {
-	case w.Refusal != "" && w.Deployed.Hash == hash:
-		return step, Problem{v1alpha1.FailedCreateReason, "a new pod for the learner is rejected: " + agentpod.Refused(w.Refusal).Message}
-	case w.isPinned() && step.Wait != "":
-		return step, Problem{v1alpha1.UnschedulableReason, "the learner needs a new pod; " + step.Wait}
+// pod returns the zero value if a member has no pod.
+func (w Workload) pod(member string) Pod {
+	if i := slices.IndexFunc(w.Pods, func(p Pod) bool { return p.Name == member }); i >= 0 {
+		return w.Pods[i]
 	}
-	return step, Problem{}
+	return Pod{}
+}
+
+// DecideLearner is Decide for a learner of a cluster that runs elsewhere. It has no bootstrap, quorum or budget, and no
+// rollback, because a promotion changes its template for good. So all that is left is when to replace its pod.
+func DecideLearner(w Workload) (disruption.Step, Problem) {
+	switch pod := w.pod(w.Spec.names().PodName(0)); {
+	case w.Refusal != "":
+		return disruption.Step{}, Problem{v1alpha1.FailedCreateReason, "the learner's new pod is rejected: " + agentpod.Refused(w.Refusal).Message}
+	case pod.Pinned:
+		return disruption.Step{}, Problem{v1alpha1.UnschedulableReason, "the learner needs a new pod; " + keepingPinned(pod.Name)}
+	}
+	return w.nextRestart(w.Deployed.Hash, false), Problem{}
 }

@@ -192,14 +192,17 @@ func (w Workload) missingData() string {
 
 // Outdated are the pods that have to be replaced.
 func (w Workload) Outdated() []Pod {
-	return slices.DeleteFunc(slices.Clone(w.Pods), func(p Pod) bool { return p.Hash == w.Deployed.Hash && !p.NeedsResize })
+	return slices.DeleteFunc(slices.Clone(w.Pods), func(p Pod) bool { return !w.IsOutdated(p) })
 }
+
+// IsOutdated reports whether a pod has an older template, or needs a restart for its size.
+func (w Workload) IsOutdated(p Pod) bool { return p.Hash != w.Deployed.Hash || p.NeedsResize }
 
 // MissingPods names the pods that the StatefulSet should have created.
 func (w Workload) MissingPods() (names []string) {
 	for ordinal := range w.Deployed.Replicas() {
 		name := w.Spec.names().PodName(ordinal)
-		if !slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == name }) {
+		if w.pod(name).Name == "" {
 			names = append(names, name)
 		}
 	}
@@ -210,8 +213,8 @@ func (w Workload) MissingPods() (names []string) {
 func (w Workload) members() (all []disruption.Member) {
 	for ordinal := range max(w.Replicas(), w.Deployed.Replicas()) {
 		m := disruption.Member{Name: w.Spec.names().PodName(ordinal), Ending: true}
-		if i := slices.IndexFunc(w.Pods, func(p Pod) bool { return p.Name == m.Name }); i >= 0 {
-			m = w.Pods[i].member(w.Deployed.Hash, w.Now, w.Spec.CAsCreated)
+		if pod := w.pod(m.Name); pod.Name != "" {
+			m = pod.member(w.Deployed.Hash, w.Now, w.Spec.CAsCreated)
 		}
 		m.Ready = m.Ready && !disruption.IsLearner(w.Cluster, m.Name)
 		all = append(all, m)

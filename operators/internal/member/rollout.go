@@ -1,7 +1,9 @@
 package member
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,20 +50,26 @@ func (r *Rollout) Check(ctx context.Context, w *etcdset.Workload) {
 	if missing := w.MissingPods(); len(missing) > 0 {
 		w.Refusal = r.findPodCreationError(ctx, missing)
 	}
-	if len(outdated) > 0 && w.Refusal == "" {
-		r.DryRunErr = r.tryReplacement(ctx, w, r.PodsByName[outdated[0].Name])
+	for i := range w.Pods {
+		if pod := &w.Pods[i]; w.IsOutdated(*pod) && !pod.Terminating {
+			r.DryRunErr = errors.Join(r.DryRunErr, r.checkReplacement(ctx, w, pod))
+		}
 	}
 }
 
-func (r *Rollout) tryReplacement(ctx context.Context, w *etcdset.Workload, pod *corev1.Pod) (err error) {
-	if len(w.Pods) == 1 {
-		if w.Pods[0].Pinned, err = isPinned(ctx, r.Direct, w.Cluster, pod); w.Pods[0].Pinned || err != nil {
-			return err
-		}
+// checkReplacement finds out whether a pod's replacement could run. One dry run stands for all members of a rollout,
+// but a rescue has its own, so that it does not depend on what keeps another pod from being created.
+func (r *Rollout) checkReplacement(ctx context.Context, w *etcdset.Workload, state *etcdset.Pod) (err error) {
+	pod := r.PodsByName[state.Name]
+	state.Pinned, err = isPinned(ctx, r.Direct, w.Cluster, pod)
+	tried := w.Refusal != "" || slices.ContainsFunc(w.Pods, func(p etcdset.Pod) bool { return p.Admitted })
+	if err != nil || state.Pinned || tried && !w.NeedsRescue(pod.Name) {
+		return err
 	}
-	w.Refusal, err = podresize.CheckSize(ctx, r.Client, []*corev1.Pod{pod}, 1, r.Replacement)
-	if w.Refusal != "" && r.Replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
-		return podresize.RefuseReplacement(ctx, r.Client, pod, r.Replacement, w.Refusal, w.Now)
+	refusal, err := podresize.CheckSize(ctx, r.Client, []*corev1.Pod{pod}, 1, r.Replacement)
+	state.Admitted, w.Refusal = refusal == "" && err == nil, cmp.Or(w.Refusal, refusal)
+	if refusal != "" && r.Replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
+		return podresize.RefuseReplacement(ctx, r.Client, pod, r.Replacement, refusal, w.Now)
 	}
 	return err
 }

@@ -77,7 +77,11 @@ func TestARescueWaitsForNoTemplate(t *testing.T) {
 	if got := Decide(o, config).Restart; got.Restart != "db-1" {
 		t.Errorf("got %+v, want a restart of db-1", got)
 	}
-	o.Refusal = "exceeded quota"
+	o.Refusal, o.Pods[1].Admitted = "the claim of db-3 exceeds a quota", true
+	if got := Decide(o, config).Restart; got.Restart != "db-1" {
+		t.Errorf("got %+v, although only another pod is rejected", got)
+	}
+	o.Pods[1].Admitted = false
 	if got := Decide(o, config).Restart; got.Restart != "" {
 		t.Errorf("got %+v, although the replacement would be rejected", got)
 	}

@@ -51,6 +51,7 @@ func TestSizerWithAdmission(t *testing.T) {
 		"beyond-node": sizeBeyondTheNodeIsNotStored, "cpu-default": defaultCPULimitIsKept, "overridden": overriddenSizeIsReported,
 		"stuck": stuckMemberIsReplaced, "restarted": readyMemberIsLeftToItsEtcdCluster, "in-template": templateGetsOnlyAdmittedSizes,
 		"deleted-claim": memberThatHoldsADeletedClaimIsKept, "pinned": onlyMemberIsKeptOnATaintedNode,
+		"other-refused": memberIsRescuedWhileAnotherCannotBeCreated,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newSizerFixture(t, c, name)
@@ -267,6 +268,22 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
 	f.reconcileUntil("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
 }
 
+func memberIsRescuedWhileAnotherCannotBeCreated(f *sizerFixture) {
+	f.start()
+	f.apply(`{apiVersion: v1, kind: ResourceQuota, metadata: {name: pods}, spec: {hard: {pods: "1"}}}`)
+	f.quota("4Gi") // This waits for the quota controller.
+	f.must(f.c.Patch(f.Context(), f.statefulSet(), client.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":2}}`))))
+	f.eventually("the second pod is rejected", func() bool {
+		var events corev1.EventList
+		f.must(f.c.List(f.Context(), &events, client.InNamespace(plan.Namespace(f.tc)), client.MatchingFields{"reason": "FailedCreate"}))
+		return len(events.Items) > 0
+	})
+	f.crashLoop()
+	f.must(f.c.Patch(f.Context(), f.pod(), client.RawPatch(types.MergePatchType,
+		[]byte(`{"metadata":{"annotations":{"`+etcdset.ResizeAnnotation+`":"true"}}}`))))
+	f.eventually("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
+}
+
 func onlyMemberIsKeptOnATaintedNode(f *sizerFixture) {
 	pod := f.start()
 	f.applyIn("", `{apiVersion: v1, kind: Node, metadata: {name: node}, spec: {taints: [{key: karpenter.sh/disrupted, effect: NoSchedule}]}}
@@ -281,6 +298,7 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [node]}]}]}}`)
 	f.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-etcd-0},
 spec: {volumeName: local, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
+	f.apply(`{apiVersion: v1, kind: Pod, metadata: {name: etcd-1}, spec: {containers: [{name: etcd, image: learner}]}}`) // It has no vote.
 	f.crashLoop()
 	f.decide("200Mi", "768Mi")
 	f.reconcile()
