@@ -10,13 +10,11 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-const (
-	syncEveryBytes = 32 << 20
-	stallTimeout   = 2 * time.Minute
-)
+const stallTimeout = 2 * time.Minute
 
 // download copies the database, over TLS, from the prepare agent, which has restored it from a backup.
 func download(ctx context.Context, o Options, v volume, path string) (Result, error) {
@@ -66,32 +64,21 @@ func unreachable(err error) error {
 	return agentapi.Refuse(agentapi.ReasonSourceUnreachable, "cannot download the database from the prepare agent: %v", err)
 }
 
-// save syncs in the background while it receives, so that the final sync has little left to do.
+// save writes size bytes to a new file. It calls abort if the body stalls.
 func save(body io.Reader, path string, size int64, abort func()) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
 	stalled := time.AfterFunc(stallTimeout, abort)
 	defer stalled.Stop()
-	buffer, lastSync := make([]byte, 1<<20), make(chan error, 1)
-	lastSync <- nil // The channel has the result of the last sync, and is empty while one runs.
-	for ; size > 0; stalled.Reset(stallTimeout) {
-		n := int(min(size, int64(len(buffer))))
-		if _, err := io.ReadFull(body, buffer[:n]); err != nil {
-			return err
-		}
-		if _, err := file.Write(buffer[:n]); err != nil {
-			return err
-		}
-		size -= int64(n)
-		if size%syncEveryBytes < int64(n) && len(lastSync) > 0 { // This write crossed a multiple of syncEveryBytes.
-			if err := <-lastSync; err != nil {
-				return err
-			}
-			go func() { lastSync <- file.Sync() }()
+	out, buffer := writeback.NewWriter(file), make([]byte, writeback.StepBytes)
+	for ; size > 0 && err == nil; size -= writeback.StepBytes {
+		stalled.Reset(stallTimeout)
+		step := buffer[:min(size, writeback.StepBytes)]
+		if _, err = io.ReadFull(body, step); err == nil {
+			_, err = out.Write(step)
 		}
 	}
-	return <-lastSync
+	return errors.Join(err, file.Close())
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -102,7 +103,7 @@ func copyUnchanged(source, target string) error {
 		return err
 	}
 	before, beforeErr := from.Stat()
-	_, err = io.Copy(to, from)
+	_, err = io.Copy(writeback.NewWriter(to), from)
 	after, afterErr := from.Stat()
 	if err := errors.Join(beforeErr, err, afterErr, to.Close()); err != nil {
 		return err
