@@ -24,7 +24,7 @@ const ResizeAnnotation = "metapilot.io/resize-needs-restart"
 
 // Pod is the state of a member's pod.
 type Pod struct {
-	Name, Hash                  string
+	Name, Hash, Node            string
 	Ready, Running, Terminating bool
 	// Since is when Ready last changed, or else when the pod was created.
 	Since time.Time
@@ -42,7 +42,7 @@ type Pod struct {
 	NeedsResize bool
 	// Stuck is set with NeedsResize if the member runs, but stays unready without a larger memory limit.
 	Stuck bool
-	// Pinned is true for an only voter whose replacement could not be scheduled, because of a drain of its node.
+	// Pinned is true if the quorum needs the member, and its replacement could not be scheduled on its drained node.
 	Pinned bool
 	// Admitted is true if admission has accepted its replacement in a dry run.
 	Admitted bool
@@ -71,7 +71,7 @@ func (p Pod) member(hash string, now, casCreated time.Time) disruption.Member {
 // ReadPod summarizes a member's pod.
 func ReadPod(p *corev1.Pod) Pod {
 	pod := Pod{
-		Name: p.Name, Hash: p.Annotations[HashAnnotation], Terminating: !p.DeletionTimestamp.IsZero(),
+		Name: p.Name, Hash: p.Annotations[HashAnnotation], Node: p.Spec.NodeName, Terminating: !p.DeletionTimestamp.IsZero(),
 		Since: p.CreationTimestamp.Time, Problem: "starting", NeedsResize: p.Annotations[ResizeAnnotation] != "",
 	}
 	for _, c := range p.Status.Conditions {

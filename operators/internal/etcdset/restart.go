@@ -17,8 +17,10 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	members := w.members()
 	next := disruption.Of(w.Tenant, w.Cluster).Next(disruption.Rollout, members)
 	switch {
-	case w.pod(next.Restart).Pinned:
-		return disruption.Step{Wait: keepingPinned(next.Restart) + ", or empty it with metapilot nodes drain"}
+	case w.pod(next.Restart).Pinned && w.voters() == 1:
+		return disruption.Step{Wait: w.pod(next.Restart).whyPinned() + ", or empty it with metapilot nodes drain"}
+	case w.pod(next.Restart).Pinned: // A drain needs the quorum.
+		return disruption.Step{Wait: w.pod(next.Restart).whyPinned()}
 	case slices.Contains(w.DeletedClaims, next.Restart):
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
 	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
@@ -27,8 +29,15 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	return next
 }
 
-func keepingPinned(pod string) string {
-	return "keeping " + pod + ", because its volume is local to a node that takes no new pods; uncordon or untaint the node"
+func (p Pod) whyPinned() string {
+	return "keeping " + p.Name + ", because its volume is local to node " + p.Node + ", which takes no new pods; uncordon or untaint it"
+}
+
+// HasQuorumWithout reports whether the other ready voters are a majority.
+func (w Workload) HasQuorumWithout(member string) bool {
+	return w.count(func(p Pod) bool {
+		return p.Name != member && p.staysReady() && !disruption.IsLearner(w.Cluster, p.Name)
+	}) > w.voters()/2
 }
 
 // NextRescue picks a member that needs a rescue, ahead of any rollout. Of the Spec it needs only the name, so a member
@@ -65,7 +74,7 @@ func DecideLearner(w Workload) (disruption.Step, Problem) {
 	case w.Refusal != "":
 		return disruption.Step{}, Problem{v1alpha1.FailedCreateReason, "the learner's new pod is rejected: " + agentpod.Refused(w.Refusal).Message}
 	case pod.Pinned:
-		return disruption.Step{}, Problem{v1alpha1.UnschedulableReason, "the learner needs a new pod; " + keepingPinned(pod.Name)}
+		return disruption.Step{}, Problem{v1alpha1.UnschedulableReason, "the learner needs a new pod; " + pod.whyPinned()}
 	}
 	return w.nextRestart(w.Deployed.Hash, false), Problem{}
 }

@@ -13,16 +13,17 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
-// isPinned reports whether a restart would stop a cluster for good: the pod is its only member, and has a local volume
-// on a node that takes no new pods. A NodeOperation can let the new pod pass a cordon. An unready pod counts
-// too: its replacement would not run either, and a tool that takes the node for empty deletes the volume with it.
+// isPinned reports whether a pod's replacement could not run, because its volume is local to a node that takes no new pods.
+// A NodeOperation can let the new pod pass a cordon. A tool that takes the node for empty deletes the volume with it.
 func isPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
-	if etcdset.Voters(ec.Status) > 1 || pod.Spec.NodeName == "" || pod.DeletionTimestamp != nil {
+	if pod.Spec.NodeName == "" {
 		return false, nil
 	}
 	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
 	err := apiReader.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, node)
-	passesCordon := ec.Annotations[drainapi.RestartAnnotation] != "" || nodefit.ReplacementToleratesCordon(pod)
+	readmitted := ec.Annotations[drainapi.RestartAnnotation] != "" ||
+		etcdset.Voters(ec.Status) > 1 && node.Annotations[drainapi.CordonAnnotation] != "" // Only a single member gets the former.
+	passesCordon := readmitted || nodefit.ReplacementToleratesCordon(pod)
 	if nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !passesCordon {
 		err = apiReader.Get(ctx, claimKey(pod), claim)
 	}

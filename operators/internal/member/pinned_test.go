@@ -4,11 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/internal/testing/nodetest"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 func TestIsPinned(t *testing.T) {
@@ -29,12 +32,15 @@ func TestIsPinned(t *testing.T) {
 		"tolerating the cordon":      {1, local, "toleration", cordoned, false},
 		"readmitted earlier":         {1, local, "readmitted toleration", cordoned, true},
 		"network volume":             {1, zonal, "", cordoned, false},
-		"one of three":               {3, local, "", cordoned, false},
+		"one of three":               {3, local, "", cordoned, true},
+		"one of three, readmitted":   {3, local, drainapi.CordonAnnotation, cordoned, false},
+		"not guarded yet":            {1, local, drainapi.CordonAnnotation, cordoned, true},
 	} {
 		nodes := []string{"a1", "b1", "c1"}
 		w := nodetest.New(nodes...)
 		ec, pods := w.AddEtcd("t", c.volume, nodes[:c.members]...)
 		w.Node("a1").Spec, ec.Annotations[c.with] = c.node, "op"
+		w.Node("a1").Annotations = map[string]string{c.with: "op"}
 		if strings.HasSuffix(c.with, "toleration") {
 			pods[0].Spec.Tolerations = []corev1.Toleration{{Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists}}
 		}
@@ -47,6 +53,30 @@ func TestIsPinned(t *testing.T) {
 		reader := fake.NewClientBuilder().WithObjects(w.Node("a1"), w.Claims[0], w.Volumes[0]).Build()
 		if got, err := isPinned(t.Context(), reader, ec, pods[0]); got != c.want || err != nil {
 			t.Errorf("%s: got %t, %v", name, got, err)
+		}
+	}
+}
+
+func TestCrashedMembersOnACordonedNodeAreKeptIfTheQuorumNeedsThem(t *testing.T) {
+	for crashed, want := range map[int]string{1: "etcd-0", 2: "", 3: "etcd-2"} {
+		cluster := nodetest.New("a1", "b1")
+		ec, pods := cluster.AddEtcd("t", corev1.LabelHostname, "a1", "a1", "b1")
+		cluster.Node("a1").Spec.Unschedulable = true
+		set := &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{Replicas: new(int32(3))}}
+		set.Namespace, set.Name, set.Spec.Template.Spec.Containers = pods[0].Namespace, "etcd", []corev1.Container{{Name: "etcd"}}
+		objects := fake.NewClientBuilder().WithObjects(cluster.Node("a1"), cluster.Node("b1"))
+		w := etcdset.Workload{Spec: etcdset.Spec{Meta: set.ObjectMeta}, Cluster: ec, Deployed: etcdset.ReadDeployed(set)}
+		r := Rollout{StatefulSet: set, PodsByName: map[string]*corev1.Pod{}, Replacement: podresize.Replacement{Owner: set, Container: "etcd"}}
+		for i, pod := range pods {
+			objects.WithObjects(cluster.Claims[i], cluster.Volumes[i])
+			r.PodsByName[pod.Name] = pod
+			w.Pods = append(w.Pods, etcdset.Pod{Name: pod.Name, Ready: i >= crashed, Running: i >= crashed, NeedsResize: i < crashed})
+		}
+		r.Client = objects.Build()
+		r.Direct = r.Client
+		r.Check(t.Context(), &w)
+		if got := w.NextRescue().Restart; got != want || r.DryRunErr != nil {
+			t.Errorf("%d crashed: got a restart of %q (%v), want %q", crashed, got, r.DryRunErr, want)
 		}
 	}
 }

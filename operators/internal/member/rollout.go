@@ -61,7 +61,9 @@ func (r *Rollout) Check(ctx context.Context, w *etcdset.Workload) {
 // but a rescue has its own, so that it does not depend on what keeps another pod from being created.
 func (r *Rollout) checkReplacement(ctx context.Context, w *etcdset.Workload, state *etcdset.Pod) (err error) {
 	pod := r.PodsByName[state.Name]
-	state.Pinned, err = isPinned(ctx, r.Direct, w.Cluster, pod)
+	if !w.HasQuorumWithout(pod.Name) { // Otherwise the others serve, and can give it new data on another node.
+		state.Pinned, err = isPinned(ctx, r.Direct, w.Cluster, pod)
+	}
 	tried := w.Refusal != "" || slices.ContainsFunc(w.Pods, func(p etcdset.Pod) bool { return p.Admitted })
 	if err != nil || state.Pinned || tried && !w.NeedsRescue(pod.Name) {
 		return err
