@@ -29,6 +29,10 @@ func (f etcdFixture) testPromote(t *testing.T) {
 	conditions.Set(m, time.Now(), conditions.IsNot(v1alpha1.PromotableCondition, v1alpha1.NoCopyReason, "no data"))
 	require.NoError(t, f.Status().Update(t.Context(), m))
 	f.check(t, map[string]string{"promote dr --force --dry-run": "error: has nothing to promote"})
+	conditions.Set(m, time.Now(), conditions.Is(v1alpha1.PromotableCondition, "CopyComplete", "complete"),
+		conditions.Is(v1alpha1.StalledCondition, v1alpha1.UnschedulableReason, "uncordon it"))
+	require.NoError(t, f.Status().Update(t.Context(), m))
+	f.check(t, map[string]string{"promote dr --dry-run": "uncordon it"})
 	conditions.Set(m, time.Now(), conditions.IsNot(v1alpha1.PromotableCondition, "CopyIncomplete", "no complete copy"))
 	if err := f.Status().Update(t.Context(), m); err != nil {
 		t.Fatal(err)

@@ -34,7 +34,7 @@ func TestController(t *testing.T) {
 	e := newEnvironment(t)
 	for name, run := range map[string]func(*fixture){
 		"keys": testKeys, "learner": testLearner, "lost": testLostStandby, "quota": testLearnerUnderQuota,
-		"drained": testLearnerOnADrainedNode, "rules": testValidation,
+		"drained": testLearnerOnADrainedNode, "pending": testPromotionDespiteARejectedChange, "rules": testValidation,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -181,6 +181,29 @@ func testLearnerUnderQuota(f *fixture) {
 	f.runRestore()
 	f.await("dr", "Promoted", "")
 	f.requirePromoted(1)
+}
+
+// The promotion's pod has no etcd, so it is admitted although the learner's new size is not.
+func testPromotionDespiteARejectedChange(f *fixture) {
+	t, ctx := f.t, f.t.Context()
+	f.startLearner()
+	limits := &corev1.LimitRange{}
+	must(t, yaml.Unmarshal([]byte(`{metadata: {name: l}, spec: {limits: [{type: Container, max: {memory: 300Mi}}]}}`), limits))
+	target := f.cluster("standby")
+	target.Spec.Managed.Resources.Limits.Memory = new(resource.MustParse("400Mi"))
+	must(t, f.Create(ctx, limits), f.Update(ctx, target))
+	f.await("dr", v1alpha1.FailedCreateReason, "maximum memory")
+	must(t, f.patch("spec: {promote: {}}"))
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		var events corev1.EventList
+		err := f.List(ctx, &events, client.MatchingFields{"reason": v1alpha1.MirrorCatchingUp})
+		if err == nil && len(events.Items) == 0 {
+			return errors.New("the promotion has not been reported as CatchingUp")
+		}
+		return err
+	})
+	f.runRestore()
+	f.await("dr", "Promoted", "")
 }
 
 // The learner's replacement could not run, and an autoscaler deletes an empty node with its local volumes.

@@ -25,6 +25,9 @@ const creationGrace = time.Minute
 // rollOutLearner applies the learner's StatefulSet, and replaces its pod by the rules for any etcd's. It withholds a
 // template whose pod could not run, so that a lost pod comes back with the one that works.
 func (r *Reconciler) rollOutLearner(ctx context.Context, s *state, p *plan.Plan, set *appsv1.StatefulSet) error {
+	if promoting := p.Status.Phase == v1alpha1.MirrorCatchingUp || p.Status.Phase == v1alpha1.MirrorPromoting; promoting && p.Workload == plan.Run {
+		return nil // The promotion is about to change the template, so a pending change neither restarts nor stalls it.
+	}
 	w, rollout := r.checkLearner(ctx, s, set)
 	step, problem := etcdset.DecideLearner(w)
 	isMissing := len(w.MissingPods()) > 0

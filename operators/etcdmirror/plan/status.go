@@ -76,8 +76,8 @@ func possibleLoss(s *v1alpha1.EtcdMirrorStatus, complete bool) string {
 		return fmt.Sprintf("every write after %s; the source is unreachable, so their number is unknown; revisions "+
 			"missing: at least %d", since, behind)
 	case behind > 0:
-		return fmt.Sprintf("every write after %s; the source is at revision %d and still accepts writes; revisions "+
-			"missing: %d", since, s.SourceRevision, behind)
+		return fmt.Sprintf("every write after %s; the source has reached revision %d and still accepts writes; revisions "+
+			"missing: at least %d", since, s.SourceRevision, behind)
 	}
 	return fmt.Sprintf("none up to the source's revision %d; the source still accepts writes, and later ones are not "+
 		"included", s.Revision)

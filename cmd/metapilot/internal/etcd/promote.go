@@ -1,10 +1,13 @@
 package etcd
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -77,5 +80,6 @@ func writeMirror(out *render.Text, m *v1alpha1.EtcdMirror) {
 	s := &m.Status
 	out.Fields("", cli.Field("EtcdMirror", m.Namespace+"/"+m.Name), cli.Field("Phase", s.Phase), cli.Field("Target", m.Spec.Target.Name),
 		cli.Field("Mirrored revision", formatNonZero("%d", s.Revision)), cli.Field("Synced until", formatTime(s.SyncedUntil)),
-		cli.Field("Target revision", formatNonZero("%d", s.TargetRevision)), cli.Field("Possible loss", s.PossibleLoss))
+		cli.Field("Target revision", formatNonZero("%d", s.TargetRevision)), cli.Field("Possible loss", s.PossibleLoss),
+		cli.Field("Stalled", cmp.Or(apimeta.FindStatusCondition(s.Conditions, v1alpha1.StalledCondition), &metav1.Condition{}).Message))
 }
