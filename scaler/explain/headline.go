@@ -68,14 +68,14 @@ func (e *Explanation) Headline() *Headline {
 func (e *Explanation) checks() []check {
 	if e.Scaler == nil {
 		return []check{
-			{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady},
+			{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady}, {Warning, e.tenantPaused},
 			{Warning, e.tenantWarning(persistentWarnings)}, {InProgress, e.tenantNotReconciled},
 			{InProgress, e.tenantInProgress}, {Warning, e.tenantWarning(transientWarnings)}, {Info, notAutoscaled},
 		}
 	}
 	return []check{
 		{Critical, e.controllerDown}, {Critical, e.rescueStalled}, {Critical, e.tenantStalled}, {Info, e.hibernated},
-		{Critical, e.tenantNotReady}, {Critical, e.probeFailing},
+		{Critical, e.tenantNotReady}, {Critical, e.probeFailing}, {Warning, e.tenantPaused},
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
 		{Warning, e.tenantWarning(persistentWarnings)}, e.recentKill(InProgress),
 		{Warning, e.eachPod(e.podNotReady)}, {Warning, e.eachComponent(replacementPending)},
@@ -156,6 +156,18 @@ func (e *Explanation) tenantStalled() *Headline {
 		return conditionHeadline("Stalled: the TenantCluster needs manual action", c)
 	}
 	return nil
+}
+
+// tenantPaused warns that a tenant which Cluster API has paused may be down, although its status says Ready.
+func (e *Explanation) tenantPaused() *Headline {
+	c := TrueCondition(e.tenantConditions(), "Paused")
+	if c == nil {
+		return nil
+	}
+	return &Headline{
+		Summary: "Paused: the tenant's status is not being updated", Reason: c.Message,
+		Remedy: fmt.Sprintf("for the current state of its etcd, run metapilot etcd status %s -n %s", e.Tenant.Name, e.Tenant.Namespace),
+	}
 }
 
 func (e *Explanation) hibernated() *Headline {

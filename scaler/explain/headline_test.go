@@ -214,3 +214,16 @@ func TestKillWithoutALimitIsJudgedByTheRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestPausedTenantIsNotShownAsHealthy(t *testing.T) {
+	tc := &v1alpha1.TenantCluster{}
+	tc.Status.Conditions = []metav1.Condition{
+		{Type: v1alpha1.ReadyCondition, Status: metav1.ConditionTrue}, {Type: "Paused", Status: metav1.ConditionTrue},
+	}
+	for _, cs := range []*v1alpha1.ClusterScaler{nil, {}} {
+		got := (&Explanation{Tenant: tc, Scaler: cs, Now: monday}).Headline()
+		if got.Severity != Warning || !strings.HasPrefix(got.Summary, "Paused: the tenant's status") {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
