@@ -15,7 +15,7 @@ const (
 	// GuardAnnotation on the pod of a single API server, or on an EtcdCluster with a single member, asks for a
 	// PodDisruptionBudget that forbids evicting it. Its value is the name of the operation.
 	GuardAnnotation = "metapilot.io/drain-guard"
-	// RestartAnnotation on a guarded EtcdCluster allows its member to restart on a cordoned node. The operation named by
+	// RestartAnnotation on the pod of an etcd member allows it to restart on its cordoned node. The operation named by
 	// its value readmits the new pod, and is not following another tool that would take the node for empty meanwhile.
 	RestartAnnotation = "metapilot.io/drain-allows-restart"
 	// SurgeAnnotation on the pod of a single API server asks for a second one. Its value is the name of the operation.

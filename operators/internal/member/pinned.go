@@ -6,24 +6,20 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // isPinned reports whether a pod's replacement could not run, because its volume is local to a node that takes no new pods.
 // A NodeOperation can let the new pod pass a cordon. A tool that takes the node for empty deletes the volume with it.
-func isPinned(ctx context.Context, apiReader client.Reader, ec *v1alpha1.EtcdCluster, pod *corev1.Pod) (bool, error) {
+func isPinned(ctx context.Context, apiReader client.Reader, pod *corev1.Pod) (bool, error) {
 	if pod.Spec.NodeName == "" {
 		return false, nil
 	}
 	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
 	err := apiReader.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, node)
-	readmitted := ec.Annotations[drainapi.RestartAnnotation] != "" ||
-		etcdset.Voters(ec.Status) > 1 && node.Annotations[drainapi.CordonAnnotation] != "" // Only a single member gets the former.
-	passesCordon := readmitted || nodefit.ReplacementToleratesCordon(pod)
+	passesCordon := pod.Annotations[drainapi.RestartAnnotation] != "" || nodefit.ReplacementToleratesCordon(pod)
 	if nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !passesCordon {
 		err = apiReader.Get(ctx, claimKey(pod), claim)
 	}

@@ -33,14 +33,12 @@ func TestIsPinned(t *testing.T) {
 		"readmitted earlier":         {1, local, "readmitted toleration", cordoned, true},
 		"network volume":             {1, zonal, "", cordoned, false},
 		"one of three":               {3, local, "", cordoned, true},
-		"one of three, readmitted":   {3, local, drainapi.CordonAnnotation, cordoned, false},
-		"not guarded yet":            {1, local, drainapi.CordonAnnotation, cordoned, true},
+		"one of three, readmitted":   {3, local, drainapi.RestartAnnotation, cordoned, false},
 	} {
 		nodes := []string{"a1", "b1", "c1"}
 		w := nodetest.New(nodes...)
-		ec, pods := w.AddEtcd("t", c.volume, nodes[:c.members]...)
-		w.Node("a1").Spec, ec.Annotations[c.with] = c.node, "op"
-		w.Node("a1").Annotations = map[string]string{c.with: "op"}
+		_, pods := w.AddEtcd("t", c.volume, nodes[:c.members]...)
+		w.Node("a1").Spec, pods[0].Annotations = c.node, map[string]string{c.with: "op"}
 		if strings.HasSuffix(c.with, "toleration") {
 			pods[0].Spec.Tolerations = []corev1.Toleration{{Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists}}
 		}
@@ -51,7 +49,7 @@ func TestIsPinned(t *testing.T) {
 			pods[0].Status.Conditions = nil
 		}
 		reader := fake.NewClientBuilder().WithObjects(w.Node("a1"), w.Claims[0], w.Volumes[0]).Build()
-		if got, err := isPinned(t.Context(), reader, ec, pods[0]); got != c.want || err != nil {
+		if got, err := isPinned(t.Context(), reader, pods[0]); got != c.want || err != nil {
 			t.Errorf("%s: got %t, %v", name, got, err)
 		}
 	}

@@ -87,8 +87,8 @@ func (r *run) revalidate() nodeplan.Result {
 		if m.Guard {
 			r.requests.guard(r.name(), *m)
 		}
-		if m.Guard && m.Etcd != nil && !r.isFollowMode() {
-			r.requests.annotate(m.Etcd, drainapi.RestartAnnotation, r.name())
+		if m.Etcd != nil && !r.isFollowMode() {
+			r.requests.annotate(m.Pod, drainapi.RestartAnnotation, r.name())
 		}
 		if r.needsReadmission(*m) {
 			r.requests.readmitted = append(r.requests.readmitted, m.Pod)

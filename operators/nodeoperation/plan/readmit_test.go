@@ -82,8 +82,22 @@ func TestAnOnlyMemberMayNotRestartWhileAnotherToolDrainsItsNode(t *testing.T) {
 			op.Spec.Mode = v1alpha1.NodeOperationFollow
 		}
 		w.run(10)
-		if allowed := ec.Annotations[drainapi.RestartAnnotation] != ""; allowed == follow || !drainapi.IsGuarded(ec) {
+		if allowed := pods[0].Annotations[drainapi.RestartAnnotation] != ""; allowed == follow || !drainapi.IsGuarded(ec) {
 			t.Errorf("following: %t; got the annotations %v", follow, ec.Annotations)
+		}
+	}
+}
+
+func TestMembersMayRestartOnANodeThatWasCordonedBeforeTheOperation(t *testing.T) {
+	w := newWorld(t)
+	ec, pods := w.AddEtcd("t", corev1.LabelHostname, "a1", "b1", "c1")
+	w.AddBudget("etcd", pods[0], 3, 2)
+	w.Node("a1").Spec.Unschedulable, ec.Status.Disruption = true, "Defragment" // The move waits.
+	op := w.drain("a1")
+	w.run(10)
+	for i, pod := range pods {
+		if allowed := pod.Annotations[drainapi.RestartAnnotation] == op.Name; allowed != (i == 0) {
+			t.Errorf("%s on %s has the annotations %v", pod.Name, pod.Spec.NodeName, pod.Annotations)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -68,7 +70,7 @@ func stillAnnotatedBy(operation string, s nodeplan.Snapshot) metav1.Object {
 		}
 	}
 	for _, pod := range s.Pods {
-		if pod.Annotations[drainapi.GuardAnnotation] == operation || pod.Annotations[drainapi.SurgeAnnotation] == operation {
+		if slices.ContainsFunc(requestAnnotations, func(name string) bool { return pod.Annotations[name] == operation }) {
 			return pod
 		}
 	}
