@@ -151,9 +151,22 @@ func testLearnerUnderQuota(f *fixture) {
 		quota.Status.Used = corev1.ResourceList{corev1.ResourceLimitsMemory: resource.MustParse(used)}
 		must(t, f.Status().Update(ctx, quota))
 	}
-	setQuota("100Mi", "256Mi")
+	awaitPromotable := func(want bool) {
+		f.awaitStatus("dr", fmt.Sprint("Promotable=", want), func(s v1alpha1.EtcdMirrorStatus) bool {
+			return apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.PromotableCondition) == want
+		})
+	}
+	setQuota("1279Mi", "256Mi") // The restore's pod has 1Gi.
+	awaitPromotable(false)
+	setQuota("1280Mi", "256Mi")
+	awaitPromotable(true)
+	setQuota("1279Mi", "256Mi")
 	must(t, f.patch("spec: {promote: {}}"))
-	f.await("dr", v1alpha1.FailedCreateReason, "exceeded quota: memory")
+	f.await("dr", v1alpha1.FailedCreateReason, "the pods of a promotion are rejected")
+	f.write("/2") // The standby still follows the source.
+	setQuota("100Mi", "256Mi")
+	must(t, f.patch("spec: {promote: {force: true}}"))
+	f.await("dr", v1alpha1.FailedCreateReason, "the learner's new pod is rejected")
 	if now := f.learnerPod(); now.UID != before.UID {
 		t.Fatal("the learner's pod was deleted, although its replacement is rejected")
 	}
@@ -177,20 +190,24 @@ func testLearnerUnderQuota(f *fixture) {
 	if s := f.mirror.Status; apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.StalledCondition) && time.Since(s.PhaseStartTime.Time) < creationGrace {
 		t.Errorf("the promotion is Stalled at once: %v", s.Conditions)
 	}
+	must(t, f.Get(ctx, client.ObjectKeyFromObject(set), set))
+	if set.Annotations["metapilot.io/retry"] == "" {
+		t.Errorf("the StatefulSet controller is left to its back-off: %v", set.Annotations)
+	}
 	setQuota("256Mi", "0")
 	f.runRestore()
 	f.await("dr", "Promoted", "")
-	f.requirePromoted(1)
+	f.requirePromoted(2)
 }
 
-// The promotion's pod has no etcd, so it is admitted although the learner's new size is not.
+// The promotion's pod has no etcd, so it is admitted although the learner's new size is not. The restore's pod fits too.
 func testPromotionDespiteARejectedChange(f *fixture) {
 	t, ctx := f.t, f.t.Context()
 	f.startLearner()
 	limits := &corev1.LimitRange{}
-	must(t, yaml.Unmarshal([]byte(`{metadata: {name: l}, spec: {limits: [{type: Container, max: {memory: 300Mi}}]}}`), limits))
+	must(t, yaml.Unmarshal([]byte(`{metadata: {name: l}, spec: {limits: [{type: Pod, max: {memory: 1Gi}}]}}`), limits))
 	target := f.cluster("standby")
-	target.Spec.Managed.Resources.Limits.Memory = new(resource.MustParse("400Mi"))
+	target.Spec.Managed.Resources.Limits.Memory = new(resource.MustParse("2Gi"))
 	must(t, f.Create(ctx, limits), f.Update(ctx, target))
 	f.await("dr", v1alpha1.FailedCreateReason, "maximum memory")
 	must(t, f.patch("spec: {promote: {}}"))

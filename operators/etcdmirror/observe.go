@@ -69,7 +69,7 @@ func (r *Reconciler) observe(ctx context.Context, m *v1alpha1.EtcdMirror) (*stat
 	s.Request, _ = fluxmeta.ReconcileAnnotationValue(m.Annotations)
 	steps := []func(context.Context, *state) error{r.observeClusters, r.observeObjects, r.observeAgents}
 	if m.Status.Phase != v1alpha1.MirrorPromoted && m.DeletionTimestamp == nil {
-		steps = append(steps, r.observeInputs, r.observeLearnerInputs)
+		steps = append(steps, r.observeInputs, r.observeLearnerInputs, r.observePromotion)
 	}
 	return s, agentrun.Observe(ctx, s, steps...)
 }

@@ -53,7 +53,7 @@ func (r *Reconciler) checkLearner(ctx context.Context, s *state, set *appsv1.Sta
 	owner.UID = s.Mirror.UID // A dry run needs an owner with any UID.
 	rollout := &member.Rollout{
 		Client: r.Client, Direct: r.Direct, StatefulSet: s.learner, PodsByName: map[string]*corev1.Pod{},
-		Replacement: podresize.Replacement{Owner: owner, Container: set.Spec.Template.Spec.Containers[0].Name},
+		Replacement: podresize.Replacement{Owner: owner, Container: set.Spec.Template.Spec.Containers[0].Name, Optional: "etcd"},
 	}
 	for i, pod := range s.pods {
 		rollout.PodsByName[pod.Name], w.Pods = &s.pods[i], append(w.Pods, etcdset.ReadPod(&pod))

@@ -158,8 +158,8 @@ func (r Replacement) estimate(pod *corev1.Pod, old []*corev1.Pod) *corev1.Pod {
 		return pod
 	}
 	previous := &old[0].Spec
-	pod.Spec.Containers = inherit(pod.Spec.Containers, previous.Containers)
-	pod.Spec.InitContainers = inherit(pod.Spec.InitContainers, previous.InitContainers)
+	pod.Spec.Containers = r.inherit(pod.Spec.Containers, previous.Containers)
+	pod.Spec.InitContainers = r.inherit(pod.Spec.InitContainers, previous.InitContainers)
 	pod.Spec.Overhead = union(previous.Overhead, pod.Spec.Overhead)
 	if pod.Spec.PriorityClassName == "" {
 		pod.Spec.PriorityClassName = previous.PriorityClassName
@@ -167,15 +167,15 @@ func (r Replacement) estimate(pod *corev1.Pod, old []*corev1.Pod) *corev1.Pod {
 	return pod
 }
 
-func inherit(containers, old []corev1.Container) []corev1.Container {
+func (r Replacement) inherit(containers, old []corev1.Container) []corev1.Container {
 	for _, previous := range old {
 		i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == previous.Name })
-		if i < 0 {
+		if i >= 0 {
+			have := &containers[i].Resources
+			have.Requests, have.Limits = union(previous.Resources.Requests, have.Requests), union(previous.Resources.Limits, have.Limits)
+		} else if previous.Name != r.Optional {
 			containers = append(containers, previous)
-			continue
 		}
-		have := &containers[i].Resources
-		have.Requests, have.Limits = union(previous.Resources.Requests, have.Requests), union(previous.Resources.Limits, have.Limits)
 	}
 	return containers
 }

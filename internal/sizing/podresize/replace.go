@@ -32,6 +32,9 @@ type Replacement struct {
 	SizedByAdmission bool
 	// KeepGracePeriod forbids shortening the pod's grace period, because nothing is urgent.
 	KeepGracePeriod bool
+	// Optional names a container that the owner may drop from its template. Any other that only the old pod has is taken
+	// for a sidecar that admission injects.
+	Optional string
 }
 
 // Covers reports whether the pod was created when Size was already in effect, so that its replacement would be no

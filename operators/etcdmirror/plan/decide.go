@@ -128,6 +128,9 @@ func (d *decision) runAgents(workload Workload) phase.Outcome {
 }
 
 func (d *decision) wait(format string, args ...any) phase.Outcome {
+	if d.spec.Promote == nil && (d.status.Phase == v1alpha1.MirrorCatchingUp || d.status.Phase == v1alpha1.MirrorPromoting) {
+		format += "; spec.promote was removed, but a promotion that has begun cannot be canceled"
+	}
 	return phase.Wait(d.status.Phase, fmt.Sprintf(format, args...))
 }
 

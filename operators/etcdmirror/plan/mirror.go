@@ -105,7 +105,9 @@ func (d *decision) fitProblem() (problem agentpod.Problem) {
 	for _, m := range d.Source.Status.Members {
 		problem = cmp.Or(problem, limits.Check(restorefit.Data{SizeBytes: m.DBSizeInUseBytes}))
 	}
-	problem.Message = fmt.Sprintf("EtcdCluster %s is too small for a promotion: %s", d.Target.Name, problem.Message)
+	if problem.Reason != "" {
+		problem.Message = fmt.Sprintf("EtcdCluster %s is too small for a promotion: %s", d.Target.Name, problem.Message)
+	}
 	return problem
 }
 

@@ -44,6 +44,8 @@ type Observed struct {
 	Conflict string `json:"conflict"`
 	// SetupProblem is why the agents' objects cannot be written. Those that exist keep running.
 	SetupProblem agentpod.Problem `json:"setupProblem"`
+	// PromotionProblem is why the pods that a learner's promotion needs could not run.
+	PromotionProblem agentpod.Problem `json:"promotionProblem"`
 	// Agents are sorted by name.
 	Agents []Agent `json:"agents"`
 	// Restore is the EtcdRestore that the current phase has created.

@@ -101,15 +101,15 @@ func (d *decision) differences() string {
 const noCopyMessage = "the standby has no data of this mirror; if the source is lost, restore a backup"
 
 func (d *decision) promotable() metav1.Condition {
-	switch fit := d.fitProblem(); {
+	switch blocker := cmp.Or(d.fitProblem(), d.PromotionProblem); {
 	case d.agent.Report.NoCopy:
 		return phase.Condition(v1alpha1.PromotableCondition, false, v1alpha1.NoCopyReason, noCopyMessage)
 	case !d.isComplete():
 		return phase.Condition(v1alpha1.PromotableCondition, false, IncompleteReason, "the standby has no complete copy")
 	case d.hasDifferences():
 		return phase.Condition(v1alpha1.PromotableCondition, false, MismatchReason, d.differences())
-	case fit.Reason != "":
-		return phase.Condition(v1alpha1.PromotableCondition, false, fit.Reason, fit.Message)
+	case blocker.Reason != "":
+		return phase.Condition(v1alpha1.PromotableCondition, false, blocker.Reason, blocker.Message)
 	}
 	return phase.Condition(v1alpha1.PromotableCondition, true, CompleteReason, "the standby has a complete copy")
 }
