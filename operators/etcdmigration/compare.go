@@ -61,7 +61,11 @@ func (r *Reconciler) compareObjects(ctx context.Context, s *state) (none plan.Co
 		}
 		total += listed.Count
 	}
-	return plan.Comparison{Equal: fmt.Sprintf("equal: %d objects of %d resources", total, len(resources))}, nil
+	compared := fmt.Sprint(len(resources), " resources")
+	if len(resources) == 1 {
+		compared = "the resource " + string(resources[0])
+	}
+	return plan.Comparison{Equal: fmt.Sprintf("equal: %d objects of %s", total, compared)}, nil
 }
 
 // movedResources are the built-in resources whose place in etcd is known, and that the migration has moved.

@@ -54,9 +54,8 @@ func await[T any, P object[T]](
 		}
 		current = latest
 		finished, err := done(current)
-		ready := apimeta.FindStatusCondition(current.GetConditions(), v1alpha1.ReadyCondition)
-		if ready != nil && !finished && err == nil {
-			report(ready.Reason + ": " + ready.Message)
+		if c := progressOf(current.GetConditions(), current.GetGeneration()); c != nil && !finished && err == nil {
+			report(c.Reason + ": " + c.Message)
 		}
 		return finished, err
 	})
@@ -64,6 +63,15 @@ func await[T any, P object[T]](
 		err = fmt.Errorf("stopped waiting for %s, which continues in the cluster (%s): %w", name, lastLine, err)
 	}
 	return current, err
+}
+
+// progressOf returns Ready, unless that still reports success for the spec before the request. It may return nil.
+func progressOf(all []metav1.Condition, generation int64) *metav1.Condition {
+	ready := apimeta.FindStatusCondition(all, v1alpha1.ReadyCondition)
+	if ready != nil && ready.Status == metav1.ConditionTrue && ready.ObservedGeneration < generation {
+		return apimeta.FindStatusCondition(all, v1alpha1.ReconcilingCondition)
+	}
+	return ready
 }
 
 // stalledMessage describes the Stalled condition if it is true for the current spec, and returns "" otherwise.

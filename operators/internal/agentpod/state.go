@@ -137,7 +137,7 @@ func exitProblem(pod string, end *corev1.ContainerStateTerminated) Problem {
 
 func startProblem(pod *corev1.Pod, status corev1.ContainerStatus, age time.Duration) Problem {
 	problem := func(reason, cause, remedy string, grace time.Duration) Problem {
-		return Problem{reason, fmt.Sprintf("pod %s %s; %s", pod.Name, Truncate(cause), remedy), age < grace}
+		return Problem{reason, fmt.Sprintf("pod %s %s; %s", pod.Name, Truncate(strings.TrimSuffix(cause, ".")), remedy), age < grace}
 	}
 	if c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse); c != nil {
 		return problem(v1alpha1.UnschedulableReason, "cannot be scheduled: "+c.Message,

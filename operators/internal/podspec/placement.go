@@ -36,8 +36,8 @@ func Place(p *v1alpha1.Placement, pod *corev1.PodSpec) {
 	}
 }
 
-// SetNodeLossTolerations shortens the five minutes for which a pod stays on a node that is down. Call it after Place: a user's
-// own toleration of such a taint stays.
+// SetNodeLossTolerations shortens the five minutes for which a pod stays on a node that is down. The first toleration
+// of a taint counts, so a user's own one wins only if Place was called before.
 func SetNodeLossTolerations(pod *corev1.PodSpec, seconds int64) {
 	for _, taint := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
 		tolerated := slices.ContainsFunc(pod.Tolerations, func(t corev1.Toleration) bool {

@@ -150,8 +150,7 @@ func usageKnown(components []Component) metav1.Condition {
 		hasPods = true
 		if c.State.Metrics != "" {
 			return conditions.IsNot(v1alpha1.UsageKnownCondition, reasonNoReading,
-				c.State.Component+": "+c.State.Metrics+"; usage-based scaling is paused, but OOM kills still "+
-					"trigger scale-ups")
+				c.State.Component+": "+c.State.Metrics+"; only usage-based scaling depends on these metrics")
 		}
 	}
 	if !hasPods {

@@ -83,7 +83,7 @@ func clusterRow(ec *v1alpha1.EtcdCluster, withNamespace bool) []string {
 	}
 	return []string{
 		name, etcdops.Mode(ec), formatReady(ec.Status.Conditions), ec.Status.ReadyMembers, ec.Status.Version, ec.Status.Leader,
-		formatSize(size), features["Backup"], features["Inspections"], clusterProblems(ec),
+		formatSize(size), features["Backup"], features["Inspections"], strings.Join(clusterProblems(ec), "; "),
 	}
 }
 
@@ -98,16 +98,20 @@ func formatReady(conditions []metav1.Condition) string {
 }
 
 // clusterProblems starts with that of the gateway, which can cut clients off from members that are ready.
-func clusterProblems(ec *v1alpha1.EtcdCluster) string {
-	problems := formatProblems(ec.Status.Conditions)
+func clusterProblems(ec *v1alpha1.EtcdCluster) []string {
+	problems := listProblems(ec.Status.Conditions)
 	if g := ec.Status.Gateway; g != nil && (g.Phase == v1alpha1.EtcdGatewayPending || g.Phase == v1alpha1.EtcdGatewayDegraded) {
-		return strings.TrimSuffix(fmt.Sprintf("Gateway%s: %s; %s", g.Phase, g.Message, problems), "; ")
+		return slices.Insert(problems, 0, fmt.Sprintf("Gateway%s: %s", g.Phase, g.Message))
 	}
 	return problems
 }
 
-// formatProblems joins the abnormal conditions. Their messages quote each other, so it drops repeated clauses.
 func formatProblems(conditions []metav1.Condition) string {
+	return strings.Join(listProblems(conditions), "; ")
+}
+
+// listProblems describes the abnormal conditions. Their messages quote each other, so it drops repeated clauses.
+func listProblems(conditions []metav1.Condition) []string {
 	var problems, shown []string
 	for _, c := range explain.AbnormalConditions(conditions) {
 		clauses := slices.DeleteFunc(strings.Split(c.Message, "; "), func(s string) bool { return slices.Contains(shown, s) })
@@ -116,7 +120,7 @@ func formatProblems(conditions []metav1.Condition) string {
 			shown = append(shown, clauses...)
 		}
 	}
-	return strings.Join(problems, "; ")
+	return problems
 }
 
 // formatSize formats a size, of which 0 means unknown.
@@ -145,9 +149,12 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	s := &ec.Status
 	fields := []render.Field{
 		cli.Field("Cluster", fmt.Sprintf("%s/%s (%s)", ec.Namespace, ec.Name, etcdops.Mode(ec))),
-		cli.Field("Ready", formatReady(s.Conditions)), cli.Field("Problem", clusterProblems(ec)),
-		cli.Field("Members", s.ReadyMembers), cli.Field("Namespace", s.Namespace),
+		cli.Field("Ready", formatReady(s.Conditions)),
 	}
+	for _, problem := range clusterProblems(ec) {
+		fields = append(fields, cli.Field("Problem", problem))
+	}
+	fields = append(fields, cli.Field("Members", s.ReadyMembers), cli.Field("Namespace", s.Namespace))
 	if s.Identity != nil {
 		fields = append(fields, cli.Field("Cluster ID", s.Identity.ClusterID), cli.Field("Revision", fmt.Sprint(s.Identity.Revision)))
 	}

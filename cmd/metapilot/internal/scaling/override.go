@@ -46,7 +46,7 @@ func OverrideCommand(o *cli.Options) *cobra.Command {
 		Use:   "override TENANT COMPONENT",
 		Short: "Set or clear a manual minimum size for a component",
 		Long: `Raise a component's memory limit or CPU request now, and keep it from being scaled below that.
-Automatic scale-up, including OOM recovery, stays on.
+The memory request may rise with the limit. Automatic scale-up, including OOM recovery, stays on.
 
 An override applies regardless of mode, pause, freeze and bounds, and is capped to what nodes and
 admission allow. It replaces the component's previous override. When it ends, the size stays until

@@ -122,7 +122,7 @@ func whyNotReady(pod plan.Pod, detail string) string {
 	case exited && pod.Waiting == "CrashLoopBackOff":
 		return pod.Waiting + " after " + pod.LastExit.String()
 	case pod.Waiting != "" || detail != "":
-		return strings.Trim(pod.Waiting+": "+detail, ": ")
+		return strings.Trim(pod.Waiting+": "+strings.TrimSuffix(detail, "."), ": ")
 	case exited && (!pod.Running || !pod.LastExit.StartedAt.Before(pod.Since)):
 		return "restarting after " + pod.LastExit.String()
 	case pod.Running:
