@@ -52,14 +52,18 @@ func pullSecretsAreCopied(t *testing.T, c client.Client) {
 		t.Fatal(err)
 	}
 	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "absent")
-	etcd := &appsv1.StatefulSet{}
-	if err := c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "etcd"}, etcd); err != nil {
-		t.Fatal(err)
-	}
-	pod := etcd.Spec.Template.Spec
-	if len(pod.ImagePullSecrets) != 1 || pod.Containers[0].Image != "registry.k8s.io/etcd:3.6.14-0" {
-		t.Fatalf("etcd pulls %s with %v", pod.Containers[0].Image, pod.ImagePullSecrets)
-	}
+	var pod corev1.PodSpec
+	eventually(t, func() string { // The EtcdCluster's controller applies the template.
+		etcd := &appsv1.StatefulSet{}
+		if err := c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "etcd"}, etcd); err != nil {
+			return err.Error()
+		}
+		pod = etcd.Spec.Template.Spec
+		if len(pod.ImagePullSecrets) != 1 || pod.Containers[0].Image != "registry.k8s.io/etcd:3.6.14-0" {
+			return fmt.Sprintf("etcd pulls %s with %v", pod.Containers[0].Image, pod.ImagePullSecrets)
+		}
+		return ""
+	})
 	copied := secretOf(t, c, namespace, pod.ImagePullSecrets[0].Name)
 	if copied.Type != corev1.SecretTypeDockerConfigJson || string(copied.Data[corev1.DockerConfigJsonKey]) != credentials {
 		t.Errorf("the copy is %v", copied)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -70,9 +71,16 @@ func AsProblem(refusal *agentapi.Refusal) agentpod.Problem {
 	return agentpod.Problem{Reason: refusal.Reason, Message: agentpod.Truncate(refusal.Message)}
 }
 
-// IsRefused reports whether admission or RBAC has rejected a write.
+// denialText matches how the API server words a denial by a webhook, a ValidatingAdmissionPolicy or a ResourceQuota.
+// The status code does not tell: a webhook may choose any.
+var denialText = regexp.MustCompile(`denied the request|denied request|exceeded quota|failed quota`)
+
+// IsDenied reports whether a webhook, a policy or a quota has rejected a write.
+func IsDenied(err error) bool { return err != nil && denialText.MatchString(err.Error()) }
+
+// IsRefused reports whether admission, validation or RBAC has rejected a write.
 func IsRefused(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+	return IsDenied(err) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }
 
 // CheckAdmission creates a pod as a dry run, and returns why it is rejected.

@@ -91,16 +91,12 @@ func (in *Inputs) readClaim(ctx context.Context, r client.Reader, key client.Obj
 func (in *Inputs) readPullSecrets(ctx context.Context, r client.Reader, c Config) error {
 	for _, key := range c.PullSecrets {
 		secret, err := Find[corev1.Secret](ctx, r, key)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case secret == nil:
-			in.reject(v1alpha1.PullSecretInvalidReason,
-				"image pull secret %s does not exist; create it, or remove it from the operator's flags", key)
-		case secret.Type != corev1.SecretTypeDockerConfigJson && secret.Type != corev1.SecretTypeDockercfg:
-			in.reject(v1alpha1.PullSecretInvalidReason,
-				"image pull secret %s has type %s; recreate it with kubectl create secret docker-registry", key, secret.Type)
-		default:
+		}
+		problem := agentpod.CheckPullSecret(key, secret)
+		in.Problem = cmp.Or(in.Problem, problem)
+		if problem.Reason == "" {
 			in.pullSecrets = append(in.pullSecrets, secret)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
 // Names names the objects that a standalone cluster has in common with a tenant's.
@@ -71,9 +72,8 @@ func pullSecretRefs(ec *v1alpha1.EtcdCluster, c Config) (refs []corev1.LocalObje
 func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, invalid problem) {
 	for _, key := range c.PullSecrets {
 		source := o.PullSecrets[key]
-		if source == nil || source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg {
-			invalid = problem{Reason: v1alpha1.PullSecretInvalidReason, Message: fmt.Sprintf("the operator's image pull secret %s is missing "+
-				"or has no registry credentials; create it with kubectl create secret docker-registry", key)}
+		if p := agentpod.CheckPullSecret(key, source); p.Reason != "" {
+			invalid = problem{Reason: p.Reason, Message: p.Message}
 			continue
 		}
 		copies = append(copies, &corev1.Secret{

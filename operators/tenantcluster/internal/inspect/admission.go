@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 )
@@ -29,16 +30,14 @@ const (
 	dryRunName     = "metapilot-dry-run"
 )
 
-// These patterns match the API server's error messages. The status code is no help, because a webhook may choose any.
 var (
 	failedWebhook = regexp.MustCompile(`failed calling webhook ("[^"]{1,253}")`)
-	denial        = regexp.MustCompile(`denied the request|denied request|exceeded quota|failed quota`)
 	dryRun        = []string{metav1.DryRunAll}
 )
 
 // IsRefusal reports whether admission or validation has rejected a write, which shows that the API works.
 func IsRefusal(err error) bool {
-	return err != nil && (denial.MatchString(err.Error()) || failedWebhook.MatchString(err.Error()) || apierrors.IsInvalid(err))
+	return err != nil && (agentrun.IsDenied(err) || failedWebhook.MatchString(err.Error()) || apierrors.IsInvalid(err))
 }
 
 // podsBlocked creates a pod, a Deployment and a ReplicaSet as dry runs, and names a webhook that cannot be called. A
@@ -107,7 +106,7 @@ func (t Tenant) leasesBlocked(ctx context.Context) string {
 	switch {
 	case errors.Is(limited.Err(), context.DeadlineExceeded):
 		return t.slowLeaseWebhooks(ctx)
-	case err != nil && denial.MatchString(err.Error()):
+	case agentrun.IsDenied(err):
 		return agentpod.Truncate(err.Error())
 	}
 	return describeFailedWebhook("Leases", err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
@@ -151,18 +152,14 @@ func (in Input) SharedObjects(sources map[string]*corev1.Secret) (all []metav1.O
 		Kubeconfig(in.Tenant, tenant.Scheduler, credential.SchedulerIdentity, tenant.APIURL(in.Tenant)),
 	}
 	for _, s := range PullSecrets(in.Tenant, in.Config) {
-		switch source := sources[s.Name]; {
-		case source == nil:
-			fault = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
-				"image pull secret %s does not exist; create it, or remove the reference to it", s.Source))
-		case source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg:
-			fault = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
-				"image pull secret %s has type %s; recreate it with kubectl create secret docker-registry", s.Source, source.Type))
-		default:
-			secret := pullSecretCopy(in.Tenant, s.Name)
-			secret.Type, secret.Data = source.Type, source.Data
-			all = append(all, secret)
+		source := sources[s.Name]
+		if p := agentpod.CheckPullSecret(s.Source, source); p.Reason != "" {
+			fault = tenant.Stall(p.Reason, p.Message)
+			continue
 		}
+		secret := pullSecretCopy(in.Tenant, s.Name)
+		secret.Type, secret.Data = source.Type, source.Data
+		all = append(all, secret)
 	}
 	return all, fault
 }
