@@ -38,6 +38,8 @@ const (
 	ProberAdmittedCondition = "ProberAdmitted"
 	// RollingOutCondition is true while some pods have an outdated template.
 	RollingOutCondition = "RollingOut"
+	// PausedCondition is true while Cluster API has paused the tenant. It is from the control plane contract v1beta2.
+	PausedCondition = "Paused"
 )
 
 // Reasons for which a TenantCluster is Stalled because pods cannot start.

@@ -46,10 +46,10 @@ func (f *clusterAPIFixture) apply(manifest string) *unstructured.Unstructured {
 
 func (f *clusterAPIFixture) wantPaused(want bool) {
 	f.Helper()
-	stop, _, err := f.r.stopIfPaused(f.Context(), f.tc)
+	stop, err := f.r.updatePaused(f.Context(), f.tc)
 	f.must(err)
 	f.must(f.r.Client.Get(f.Context(), client.ObjectKeyFromObject(f.tc), f.tc))
-	if stop != want || apimeta.IsStatusConditionTrue(f.tc.Status.Conditions, pausedCondition) != want {
+	if stop != want || apimeta.IsStatusConditionTrue(f.tc.Status.Conditions, v1alpha1.PausedCondition) != want {
 		f.Fatalf("stop = %t with conditions %v, want %t", stop, f.tc.Status.Conditions, want)
 	}
 }

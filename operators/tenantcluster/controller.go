@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	"github.com/fluxcd/pkg/runtime/jitter"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -25,9 +23,9 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/controller/secretscope"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/status"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/etcdclusters"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/namespaces"
@@ -84,11 +82,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.forgetDeleted(request.NamespacedName)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if stop, result, err := r.stopIfPaused(ctx, tc); stop {
-		return result, err
+	paused, err := r.updatePaused(ctx, tc)
+	if err != nil {
+		return retry(err)
 	}
 	if err := r.Client.Get(ctx, secrets.AdminSecret(tc), &corev1.Secret{}); client.IgnoreNotFound(err) != nil {
 		return r.reportNoSecretAccess(ctx, tc, err)
+	}
+	if paused {
+		return r.monitorPaused(ctx, tc)
 	}
 	obs := plan.Observed{Now: r.Clock.Now(), Tenant: tc}
 	if err := r.requestFinalBackup(ctx, &obs); err != nil {
@@ -105,17 +107,24 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		p := plan.Unplaced(obs, location)
 		return r.reportAndRequeue(ctx, &observation{Observed: obs}, p, false, r.etcds(tc).Write(ctx, p.EtcdCluster))
 	}
+	return r.observeThen(ctx, obs, func(ctx context.Context, o *observation) (reconcile.Result, error) {
+		p := plan.DecideTenant(o.Observed, r.Config)
+		changed, actErr := r.act(ctx, tc, o.vault, p)
+		return r.reportAndRequeue(ctx, o, p, changed, actErr)
+	})
+}
+
+// observeThen observes a located tenant without occupying a worker, and then calls next.
+func (r *Reconciler) observeThen(
+	ctx context.Context, obs plan.Observed, next func(context.Context, *observation) (reconcile.Result, error),
+) (reconcile.Result, error) {
 	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
 		obs.Now = r.Clock.Now()
 		o, err := r.observe(ctx, obs)
 		if err != nil {
 			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
 		}
-		return func(ctx context.Context) (reconcile.Result, error) {
-			p := plan.DecideTenant(o.Observed, r.Config)
-			changed, actErr := r.act(ctx, tc, o.vault, p)
-			return r.reportAndRequeue(ctx, o, p, changed, actErr)
-		}
+		return func(ctx context.Context) (reconcile.Result, error) { return next(ctx, o) }
 	})
 }
 
@@ -140,7 +149,7 @@ func (r *Reconciler) reportAndRequeue(
 	tc := o.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
 	telemetry.RecordMetrics(tc, o.Function, o.EtcdCluster)
-	if isRefusal(actErr) {
+	if agentrun.IsDenied(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, status.IgnoreConflict(reportErr)
 	}
@@ -168,38 +177,6 @@ func (r *Reconciler) api(tc *v1alpha1.TenantCluster, v *secrets.Vault) tenantapi
 	return tenantapi.Client{Tenant: tc, Vault: v, Clock: r.Clock, History: &r.apiHistory}
 }
 
-// pausedCondition is from Cluster API's control plane contract, v1beta2.
-const pausedCondition = "Paused"
-
-// pausedPollPeriod is how soon a Cluster that is no longer paused is noticed. Clusters are not watched, because their
-// CRD need not exist.
-const pausedPollPeriod = 15 * time.Second
-
-// stopIfPaused ends the reconcile of a tenant that Cluster API has paused, and keeps its Paused condition current.
-func (r *Reconciler) stopIfPaused(ctx context.Context, tc *v1alpha1.TenantCluster) (stop bool, _ reconcile.Result, _ error) {
-	cause, err := clusterapi.PauseCause(ctx, r.Direct, tc)
-	if err != nil {
-		return true, reconcile.Result{}, err
-	}
-	condition := conditions.IsNot(pausedCondition, "NotPaused", "the tenant is reconciled")
-	switch {
-	case cause != "":
-		condition = conditions.Is(pausedCondition, "Paused",
-			"the tenant is not reconciled, and its other conditions are not updated, because "+cause)
-	case clusterapi.Owner(tc) == nil && apimeta.FindStatusCondition(tc.Status.Conditions, pausedCondition) == nil:
-		return false, reconcile.Result{}, nil
-	}
-	before := tc.DeepCopy()
-	condition.ObservedGeneration = tc.Generation
-	condition.LastTransitionTime = metav1.NewTime(r.Clock.Now().Truncate(time.Second))
-	apimeta.SetStatusCondition(&tc.Status.Conditions, condition)
-	if err := r.patchStatus(ctx, before, tc); err != nil {
-		result, err := retry(err)
-		return true, result, err
-	}
-	return cause != "", reconcile.Result{RequeueAfter: pausedPollPeriod}, nil
-}
-
 // reportNoSecretAccess stalls a tenant if the operator may not access Secrets next to it. Its pods are left as they are.
 func (r *Reconciler) reportNoSecretAccess(
 	ctx context.Context, tc *v1alpha1.TenantCluster, cause error,
@@ -208,7 +185,9 @@ func (r *Reconciler) reportNoSecretAccess(
 		return reconcile.Result{}, cause
 	}
 	before := tc.DeepCopy()
-	tc.Status.ObservedGeneration = tc.Generation
+	if !tenant.IsTrue(tc.Status.Conditions, v1alpha1.PausedCondition) {
+		tc.Status.ObservedGeneration = tc.Generation
+	}
 	conditions.Set(tc, r.Clock.Now(),
 		conditions.Is(v1alpha1.StalledCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()),
 		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))

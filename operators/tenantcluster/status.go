@@ -2,7 +2,6 @@ package tenantcluster
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"time"
 
@@ -14,8 +13,10 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -25,7 +26,7 @@ func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, p p
 	if actErr != nil {
 		desired = append(desired, conditions.Is(v1alpha1.ReconcilingCondition, "ActFailed", actErr.Error()))
 	}
-	if isRefusal(actErr) {
+	if agentrun.IsDenied(actErr) {
 		desired = append(desired, refusalConditions(actErr)...)
 	}
 	before := tc.DeepCopy()
@@ -50,8 +51,7 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 	}
 	// True if a requested hibernation has not begun, or if the tenant is still waking, which holds back other changes.
 	wakingOrWaiting := tc.HibernationRequested() == (tc.Status.Hibernation == nil)
-	return actErr != nil || wakingOrWaiting || tc.Status.Upgrade.Pending() ||
-		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
+	return actErr != nil || wakingOrWaiting || tc.Status.Upgrade.Pending() || tenant.AwaitsPods(tc.Status.Conditions)
 }
 
 // settledGeneration returns the observedGeneration to report while the spec is being applied. With a pending upgrade it
@@ -65,13 +65,6 @@ func settledGeneration(tc *v1alpha1.TenantCluster, stored int64) int64 {
 
 // refusalRetry is the retry interval after admission rejects an object. Backoff would delay recovery by minutes.
 const refusalRetry = 10 * time.Second
-
-// refusalText matches how the API server words a denial by a webhook, a ValidatingAdmissionPolicy or a ResourceQuota.
-// The status code does not tell: a webhook may choose any.
-var refusalText = regexp.MustCompile(`denied the request|denied request|exceeded quota`)
-
-// isRefusal reports whether admission refused an object that the operator wrote.
-func isRefusal(err error) bool { return err != nil && refusalText.MatchString(err.Error()) }
 
 // refusalConditions report an admission denial. They override the plan's conditions, which were computed earlier.
 func refusalConditions(refusal error) []metav1.Condition {

@@ -158,15 +158,14 @@ func (e *Explanation) tenantStalled() *Headline {
 	return nil
 }
 
-// tenantPaused warns that a tenant which Cluster API has paused may be down, although its status says Ready.
 func (e *Explanation) tenantPaused() *Headline {
-	c := TrueCondition(e.tenantConditions(), "Paused")
+	c := TrueCondition(e.tenantConditions(), v1alpha1.PausedCondition)
 	if c == nil {
 		return nil
 	}
 	return &Headline{
-		Summary: "Paused: the tenant's status is not being updated", Reason: c.Message,
-		Remedy: fmt.Sprintf("for the current state of its etcd, run metapilot etcd status %s -n %s", e.Tenant.Name, e.Tenant.Namespace),
+		Summary: "Paused: the tenant's spec is not applied, and its certificates are not renewed", Reason: c.Message,
+		Remedy: "resume the tenant's Cluster, or remove its annotation cluster.x-k8s.io/paused",
 	}
 }
 

@@ -97,6 +97,10 @@ func TestTenantIsTheControlPlaneOfACluster(t *testing.T) {
 	if got := s.Kubectl("--namespace", tc.Home, "get", "deployment/kube-apiserver", "-o", "jsonpath={.spec.replicas}"); strings.TrimSpace(got) != "1" {
 		t.Errorf("a paused tenant was scaled to %s API servers", got)
 	}
+	s.Kubectl("--namespace", tc.Home, "scale", "deployment/kube-apiserver", "--replicas=0")
+	await(s, tenant, condition("Ready"), "False")
+	s.Kubectl("--namespace", tc.Home, "scale", "deployment/kube-apiserver", "--replicas=1")
+	await(s, tenant, condition("Available"), "True")
 	s.Kubectl("patch", cluster, "--type=merge", "-p", `{"spec":{"paused":false}}`)
 	await(s, cluster, "{.status.controlPlane.readyReplicas}", "2")
 

@@ -33,7 +33,7 @@ type tenantEtcd struct {
 
 // isPaused reports whether Cluster API has paused a tenant, so that its objects can be moved.
 func isPaused(tc *v1alpha1.TenantCluster) bool {
-	return apimeta.IsStatusConditionTrue(tc.Status.Conditions, "Paused")
+	return apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.PausedCondition)
 }
 
 // readTenant reads a tenant's etcd, except for its PVCs. It returns nil if there is nothing to reconcile yet.

@@ -59,3 +59,46 @@ func TestStandbysRestartNoPod(t *testing.T) {
 		t.Errorf("got the replicas %v, want %v", replicas, want)
 	}
 }
+
+// setReady changes the readiness of a component's pods, as their Deployment reports it.
+func (w *world) setReady(component string, ready bool) {
+	d := w.o.Deployments[component]
+	d.Ready = 0
+	for i := range w.o.Pods {
+		if pod := &w.o.Pods[i]; pod.Component == component {
+			pod.Ready = ready
+			if ready {
+				d.Ready++
+			}
+		}
+	}
+	w.o.Deployments[component] = d
+}
+
+func TestOnlyAChangeStartsARollout(t *testing.T) {
+	w := inspectedWorld()
+	want := func(status metav1.ConditionStatus, reason string) {
+		t.Helper()
+		all := w.step().Status.Conditions
+		c := tenant.FindCondition(all, v1alpha1.RollingOutCondition)
+		if c.Status != status || c.Reason != reason || tenant.IsTrue(all, v1alpha1.ReconcilingCondition) == (reason == "Done") {
+			t.Errorf("got %v, want RollingOut=%s %s", all, status, reason)
+		}
+	}
+	w.setReady(Scheduler, false)
+	want(metav1.ConditionFalse, "PodsNotReady")
+	w.o.Tenant.Generation++ // Such as a new size
+	want(metav1.ConditionFalse, "PodsNotReady")
+	w.setReady(Scheduler, true)
+	want(metav1.ConditionFalse, "Done")
+
+	w.o.Tenant.Spec.StandbyControllers = true
+	want(metav1.ConditionTrue, "RollingOut")
+	members := w.o.Function.Members
+	w.run()
+	w.o.Function.Members = members
+	w.setReady(Scheduler, false)
+	want(metav1.ConditionTrue, "RollingOut")
+	w.setReady(Scheduler, true)
+	want(metav1.ConditionFalse, "Done")
+}

@@ -261,7 +261,7 @@ func nextProbe(s v1alpha1.TenantClusterStatus) time.Duration {
 	case !s.Initialization.ControlPlaneInitialized:
 		return tenant.StartPeriod
 	case !Serving(s.Conditions), !tenant.IsTrue(s.Conditions, v1alpha1.EtcdClusterHealthyCondition),
-		tenant.IsTrue(s.Conditions, v1alpha1.RollingOutCondition):
+		tenant.AwaitsPods(s.Conditions):
 		return tenant.RepairPeriod
 	}
 	return tenant.ProbePeriod

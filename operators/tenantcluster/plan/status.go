@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -49,13 +48,7 @@ func status(o Observed, p Plan, fault tenant.Fault) v1alpha1.TenantClusterStatus
 		in.SizeApplied(), in.RollingOut(etcds, p.pending),
 	}, in.Health.OptionalConditions(), extra.Input{Input: in.Input, Seen: o.Extra}.Conditions())
 	desired = withOptionalParts(o, in, p, &s, append(desired, tenant.Summarize(t, desired, fault)...))
-	s.Conditions = slices.DeleteFunc(s.Conditions, func(c metav1.Condition) bool {
-		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !tenant.IsTrue(desired, c.Type)
-	})
-	for _, c := range desired {
-		c.ObservedGeneration, c.LastTransitionTime = t.Generation, tenant.TimeOf(o.Now)
-		apimeta.SetStatusCondition(&s.Conditions, c)
-	}
+	s.Conditions = tenant.Merge(s.Conditions, desired, t.Generation, o.Now)
 	s.Initialization.ControlPlaneInitialized = s.Initialization.ControlPlaneInitialized || Serving(desired)
 	return s
 }

@@ -240,24 +240,35 @@ func (s State) absentPods() (all []string) {
 	return all
 }
 
-// RollingOut lists the given etcds and the Deployments that have pods of an older template, or a pending change.
+// RollingOut lists the given etcds and the Deployments that have pods of an older template, or a pending change. A
+// rollout lasts until all pods are ready, but pods that fail afterwards do not start one.
 func (s State) RollingOut(etcds []datastore.Etcd, pending map[string]bool) metav1.Condition {
-	var rolling []string
-	for _, e := range etcds {
-		if !e.RolledOut() || e.Scaling() || pending[e.Name()] {
-			rolling = append(rolling, e.Name())
+	var unsettled []string
+	last := tenant.FindCondition(s.Tenant.Status.Conditions, v1alpha1.RollingOutCondition)
+	changing := last == nil || !slices.Contains([]string{tenant.RolloutDoneReason, tenant.PodsNotReadyReason}, last.Reason)
+	add := func(component string, settled, changes bool) {
+		changes = changes || pending[component]
+		if changes || !settled {
+			unsettled, changing = append(unsettled, component), changing || changes
 		}
+	}
+	for _, e := range etcds {
+		add(e.Name(), e.RolledOut(), e.Scaling() || e.HasOutdatedPod())
 	}
 	for _, component := range append([]string{tenant.APIServer}, s.APIClients()...) {
-		if !s.Rolled(component) || pending[component] {
-			rolling = append(rolling, component)
-		}
+		d := s.Deployments[component]
+		add(component, IsRolled(d), !d.Current || d.Total > min(d.Updated, d.Replicas))
 	}
-	if len(rolling) == 0 {
-		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
+	names := strings.Join(unsettled, ", ")
+	switch {
+	case len(unsettled) == 0:
+		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, tenant.RolloutDoneReason, "all pods are up to date")
+	case !changing:
+		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, tenant.PodsNotReadyReason,
+			"no change is pending; waiting for the pods of "+names+" to be ready"+s.pendingCrashLoop(unsettled))
 	}
 	wait := s.etcdWait(func(p podstate.Pod) bool { return p.Hash != s.DeployedHash(p.Component) })
-	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", ")+wait+s.pendingCrashLoop(rolling))
+	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+names+wait+s.pendingCrashLoop(unsettled))
 }
 
 // etcdWait returns a message suffix with the reason why outdated etcd members cannot be restarted yet, or "".

@@ -63,6 +63,7 @@ func Update(ctx context.Context, q *Queue, apiReader client.Reader, in Input) pl
 	switch {
 	case q == nil: // There is no limit.
 	case tc.Status.Initialization.ControlPlaneInitialized && !waking || in.Serves,
+		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.PausedCondition),
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
 		q.release(tc.UID)
 	case waking && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated, in.Empty && !plan.HasHadData(tc):

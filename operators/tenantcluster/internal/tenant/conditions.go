@@ -106,10 +106,34 @@ func Summarize(t *v1alpha1.TenantCluster, parts []metav1.Condition, stall Fault)
 	if EndpointReason(t) == v1alpha1.EndpointNeverReachedReason {
 		ready.Message = "the control plane is serving, but the master-operator has never reached it at " + endpoint.HostPort()
 	}
-	if c := FindCondition(parts, v1alpha1.RollingOutCondition); c.Status == metav1.ConditionTrue {
+	if c := FindCondition(parts, v1alpha1.RollingOutCondition); AwaitsPods(parts) {
 		return []metav1.Condition{ConditionTrue(v1alpha1.ReconcilingCondition, c.Reason, c.Message), ready}
 	}
 	return []metav1.Condition{ready}
+}
+
+// Reasons for which RollingOut is False while the tenant is awake.
+const (
+	RolloutDoneReason  = "Done"
+	PodsNotReadyReason = "PodsNotReady"
+)
+
+// AwaitsPods reports whether pods are outdated, missing or not ready.
+func AwaitsPods(conditions []metav1.Condition) bool {
+	c := FindCondition(conditions, v1alpha1.RollingOutCondition)
+	return c != nil && (c.Status == metav1.ConditionTrue || c.Reason == PodsNotReadyReason)
+}
+
+// Merge sets the desired conditions in the stored ones, and removes Stalled and Reconciling unless they are desired.
+func Merge(stored, desired []metav1.Condition, generation int64, now time.Time) []metav1.Condition {
+	stored = slices.DeleteFunc(stored, func(c metav1.Condition) bool {
+		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !IsTrue(desired, c.Type)
+	})
+	for _, c := range desired {
+		c.ObservedGeneration, c.LastTransitionTime = generation, TimeOf(now)
+		apimeta.SetStatusCondition(&stored, c)
+	}
+	return stored
 }
 
 // WithReconciling replaces that condition, and leaves Ready as it is.

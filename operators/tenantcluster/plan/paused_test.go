@@ -1,0 +1,63 @@
+package plan
+
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+func TestPausedTenantReportsItsHealthOnly(t *testing.T) {
+	for name, change := range map[string]func(*v1alpha1.TenantCluster){
+		"no change":   func(*v1alpha1.TenantCluster) {},
+		"replicas":    func(tc *v1alpha1.TenantCluster) { tc.Spec.Replicas = new(int32(3)) },
+		"members":     func(tc *v1alpha1.TenantCluster) { tc.Spec.Etcd.Members = 3 },
+		"invalid":     func(tc *v1alpha1.TenantCluster) { tc.Spec.Etcd.Version = "v3.5.0" },
+		"upgrade":     func(tc *v1alpha1.TenantCluster) { tc.Spec.Version = "v1.36.4" },
+		"hibernation": func(tc *v1alpha1.TenantCluster) { tc.Spec.Hibernate = true },
+		"deletion": func(tc *v1alpha1.TenantCluster) {
+			tc.DeletionTimestamp, tc.Spec.DeletionPolicy = &metav1.Time{Time: start}, v1alpha1.DeletionPolicyBackupAndDelete
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := inspectedWorld()
+			tc, probe := w.o.Tenant, w.o.Function
+			before := *tc.Status.DeepCopy()
+			w.o = withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+			update := func() { tc.Status = PausedStatus(w.o, Location{Namespace: tc.Status.Namespace}, w.c) }
+			change(tc)
+			tc.Generation++
+			update()
+			if !equality.Semantic.DeepEqual(tc.Status, before) {
+				t.Fatalf("the status of a healthy tenant has changed from\n%v to\n%v", before, tc.Status)
+			}
+
+			w.setReady(APIServer, false)
+			w.o.Function = Function{}
+			update()
+			if s := tc.Status; Serving(s.Conditions) || !tenant.IsFalse(s.Conditions, v1alpha1.ReadyCondition) || s.ReadyReplicas+*s.AvailableReplicas != 0 {
+				t.Fatalf("the outage is not reported: %v", s)
+			}
+
+			w.setReady(APIServer, true)
+			w.o.Function = probe
+			update()
+			if !equality.Semantic.DeepEqual(tc.Status, before) {
+				t.Errorf("after the outage, got\n%v, want\n%v", tc.Status, before)
+			}
+		})
+	}
+}
+
+func TestPausingClearsNoRefusal(t *testing.T) {
+	w := inspectedWorld()
+	w.o = withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+	s := &w.o.Tenant.Status
+	s.Conditions = tenant.Merge(s.Conditions, tenant.Summarize(nil, nil, tenant.Stall(v1alpha1.ObjectRefusedReason, "denied")), 1, start)
+	if got := PausedStatus(w.o, Location{Namespace: s.Namespace}, w.c); !equality.Semantic.DeepEqual(got, *s) {
+		t.Errorf("got %v, want %v", got.Conditions, s.Conditions)
+	}
+}
