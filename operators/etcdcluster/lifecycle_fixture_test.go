@@ -68,7 +68,7 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 	members.SetPeerURL(func(names etcdnames.Cluster, i int32) string { return k.Translate(names.PeerURL(i)) })
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		members,
-		&tenantcluster.Sizer{Client: c, Clock: now, StoreOnly: true},
+		&tenantcluster.Sizer{Client: readOnlyPods{c}, Clock: now, StoreOnly: true},
 		&tenantcluster.Reconciler{
 			Client: c, Direct: direct, Recorder: events, Clock: now, Dialer: k.Dial,
 			Config: tenantplan.Config{Images: images, SizeInTemplate: true},
@@ -89,6 +89,16 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 	t.Cleanup(func() { f.must(<-stopped) })
 	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fleet}})
 	return f, k
+}
+
+// readOnlyPods keeps the Sizer from withdrawing the requests for a restart that a test makes in its place.
+type readOnlyPods struct{ client.Client }
+
+func (c readOnlyPods) Patch(ctx context.Context, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
+	if _, isPod := o.(*corev1.Pod); isPod {
+		return nil
+	}
+	return c.Client.Patch(ctx, o, patch, opts...)
 }
 
 // subject is one etcd, with the object through which a user configures it.

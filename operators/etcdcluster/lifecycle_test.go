@@ -66,8 +66,20 @@ var lifeCycle = []struct {
 	{name: "good flag", start: func(s *subject) {
 		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}`)
 	}, want: wantRolledOut},
-	{name: "resize with a restart", start: func(s *subject) {
-		s.patch(s.pod(1), fmt.Sprintf(`{"metadata": {"annotations": {%q: "true"}}}`, etcdset.ResizeAnnotation))
+	{name: "resize with a restart", start: requestResize, want: wantResized},
+	{name: "pause", tenantOnly: true, start: func(s *subject) {
+		s.patch(s.owner, `{"metadata": {"annotations": {"cluster.x-k8s.io/paused": ""}}}`)
+		s.awaitCondition(s.owner, v1alpha1.PausedCondition, "Paused")
+		s.kubelet.TakeStarted(s.names.Namespace)
+		requestResize(s)
+	}, want: func(s *subject) {
+		s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.ProgressingReason, "Cluster API has paused the tenant")
+		if started := s.kubelet.TakeStarted(s.names.Namespace); len(started) > 0 {
+			s.t.Errorf("%v were restarted", started)
+		}
+	}},
+	{name: "resume", tenantOnly: true, start: func(s *subject) {
+		s.patch(s.owner, `{"metadata": {"annotations": {"cluster.x-k8s.io/paused": null}}}`)
 	}, want: wantResized},
 	{name: "lost volume", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 1)) }, want: func(s *subject) {
 		s.awaitRest("a new member", func(now v1alpha1.EtcdClusterStatus) bool {
@@ -158,6 +170,10 @@ func wantRolledOut(s *subject) {
 		})
 	}
 	s.awaitServing(3)
+}
+
+func requestResize(s *subject) {
+	s.patch(s.pod(1), fmt.Sprintf(`{"metadata": {"annotations": {%q: "true"}}}`, etcdset.ResizeAnnotation))
 }
 
 // wantResized waits for a ready pod that has replaced the annotated one.

@@ -32,13 +32,13 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	if err := r.readClaims(ctx, t); err != nil {
 		return reconcile.Result{}, err
 	}
+	if t.frozenBy != "" {
+		return reconcile.Result{RequeueAfter: unresolvedInterval}, r.rescue(ctx, t)
+	}
 	if t.Spec.Delete {
 		return r.deleteDedicated(ctx, t)
 	}
 	t.checkRestarts(ctx) // An outdated pod is polled anyway.
-	if t.frozen {
-		return reconcile.Result{RequeueAfter: unresolvedInterval}, errors.Join(t.DryRunErr, r.restart(ctx, t.liveSet, t.NextRescue()))
-	}
 	p, dryRunErr := r.decideForTenant(ctx, t)
 	o := t.outcome(p)
 	err = r.remove(ctx, p.Remove)
@@ -48,6 +48,18 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 		err = errors.Join(err, r.applyAndRestart(ctx, r.Client, t.liveSet, p.Apply, p.Restart))
 	}
 	return r.reportAndRequeue(ctx, t.Cluster, o, p.Problem.Recheck(), errors.Join(dryRunErr, err))
+}
+
+// rescue is all that happens to a frozen etcd. A rollout may end, but none starts, because it would hold back drains.
+func (r *Reconciler) rescue(ctx context.Context, t *tenantEtcd) error {
+	t.checkRestarts(ctx)
+	step, problem := etcdset.DecideRescue(t.Workload, t.frozenBy)
+	err := errors.Join(t.DryRunErr, r.restart(ctx, t.liveSet, step))
+	if problem.Reason == "" {
+		return err
+	}
+	o := outcome{condition: problem.Condition(), rollingOut: t.Cluster.Status.RollingOut && len(t.Outdated()) > 0}
+	return errors.Join(err, r.report(ctx, t.Cluster, o))
 }
 
 // waitForTenant polls while the tenant or its namespace is not found, because namespaces are not watched.
@@ -67,8 +79,10 @@ func (t *tenantEtcd) outcome(p etcdset.Plan) outcome {
 
 // changesNothing reports whether a reconcile would write nothing, and then when to check again.
 func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd) (recheck time.Duration, _ bool) {
-	if t.frozen {
-		return 0, !slices.ContainsFunc(t.Pods, func(p etcdset.Pod) bool { return p.NeedsResize && !p.Ready })
+	if t.frozenBy != "" {
+		_, problem := etcdset.DecideRescue(t.Workload, t.frozenBy)
+		mayNeedRescue := slices.ContainsFunc(t.Pods, func(p etcdset.Pod) bool { return p.NeedsResize && !p.Ready })
+		return 0, problem.Reason == "" && len(t.MissingPods()) == 0 && !mayNeedRescue
 	}
 	p := etcdset.Decide(t.Workload)
 	if t.Spec.Delete || p.Preflight != nil || len(p.Remove)+len(t.Outdated())+len(t.MissingPods()) > 0 {

@@ -27,8 +27,8 @@ import (
 type tenantEtcd struct {
 	*liveSet
 
-	// frozen is true while the tenant is paused, or its stored Spec is out of date. Members are then only rescued.
-	frozen bool
+	// frozenBy is why members are only rescued, or "" if the Spec is applied.
+	frozenBy string
 }
 
 // isPaused reports whether Cluster API has paused a tenant, so that its objects can be moved.
@@ -54,9 +54,17 @@ func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key c
 	if err := errors.Join(specErr, t.readErr, t.readPods(ctx)); err != nil {
 		return nil, err
 	}
-	t.frozen = !current || !t.Spec.Fits(t.Deployed) || isPaused(t.Tenant)
-	if t.frozen {
-		t.Spec = etcdset.Spec{Meta: metav1.ObjectMeta{Namespace: t.names.Namespace, Name: t.names.Name}}
+	switch {
+	case isPaused(t.Tenant):
+		t.frozenBy = "Cluster API has paused the tenant"
+	case !current || !t.Spec.Fits(t.Deployed):
+		t.frozenBy = "the TenantCluster has not passed on its current settings"
+	default:
+		return t, nil
+	}
+	t.Spec = etcdset.Spec{ // Only what tells an intended absence of pods or data from a fault.
+		Meta: metav1.ObjectMeta{Namespace: t.names.Namespace, Name: t.names.Name}, Stop: t.Spec.Stop,
+		AwaitsRestore: t.Spec.AwaitsRestore, Delete: t.Tenant.DedicatedEtcdStatus(ec.Spec.Tenant.Resource).Removing,
 	}
 	return t, nil
 }

@@ -40,25 +40,6 @@ func (w Workload) HasQuorumWithout(member string) bool {
 	}) > w.voters()/2
 }
 
-// NextRescue picks a member that needs a rescue, ahead of any rollout. Of the Spec it needs only the name, so a member
-// gets its memory also while no new Spec can be applied.
-func (w Workload) NextRescue() disruption.Step {
-	for _, name := range disruption.Of(w.Tenant, w.Cluster).MembersToRescue(w.members(), true) {
-		pod := w.pod(name)
-		comesBack := !w.Deployed.Unobserved && (pod.Admitted || w.Refusal == "") && !pod.Pinned && !slices.Contains(w.DeletedClaims, name)
-		if w.NeedsRescue(name) && comesBack {
-			return disruption.Step{Restart: name}
-		}
-	}
-	return disruption.Step{}
-}
-
-// NeedsRescue reports whether a member has stopped or is stuck, and can get its size only in a new pod.
-func (w Workload) NeedsRescue(member string) bool {
-	p := w.pod(member)
-	return p.NeedsResize && !p.Ready && (p.Stuck || !p.Running)
-}
-
 // pod returns the zero value if a member has no pod.
 func (w Workload) pod(member string) Pod {
 	if i := slices.IndexFunc(w.Pods, func(p Pod) bool { return p.Name == member }); i >= 0 {
