@@ -18,7 +18,7 @@ import (
 )
 
 // observePromotion tries what a learner's promotion needs while the learner still replicates: a new pod without etcd,
-// and beside it the pod of an EtcdRestore.
+// and beside it the pod and the Secret of an EtcdRestore.
 func (r *Reconciler) observePromotion(ctx context.Context, s *state) error {
 	if s.learner == nil || len(s.pods) == 0 || s.Mirror.Status.Phase != v1alpha1.MirrorMirroring || s.SetupProblem.Reason != "" {
 		return nil
@@ -42,6 +42,8 @@ func (r *Reconciler) observePromotion(ctx context.Context, s *state) error {
 	if s.PromotionProblem.Reason == v1alpha1.FailedCreateReason && !strings.Contains(s.PromotionProblem.Message, "exceeded quota") {
 		s.PromotionProblem = cmp.Or(try(agent), try(restore))
 	}
+	secret, err := agentrun.CheckAdmission(ctx, r.Client, &corev1.Secret{ObjectMeta: meta(s.Mirror, restoreName(s.Mirror))})
+	s.PromotionProblem, errs = cmp.Or(s.PromotionProblem, secret), errors.Join(errs, err)
 	if errs != nil { // The last result stands, and the lag is still reported.
 		ctrl.LoggerFrom(ctx).Error(errs, "Failed to try the pods of a promotion")
 		s.PromotionProblem = storedPromotionProblem(s.Mirror)

@@ -90,8 +90,7 @@ func (r *Reconciler) createPrepare(ctx context.Context, s *state) error {
 }
 
 func (r *Reconciler) createSeed(ctx context.Context, s *state, ordinal int32) error {
-	if s.tls != nil && (s.Names.Namespace != s.Restore.Namespace || s.Restore.Spec.Agent != nil) {
-		secret := &corev1.Secret{ObjectMeta: s.meta(s.Names.Namespace, secretName(s.Restore), seedRole), Data: s.tls}
+	if secret := s.newSeedSecret(); secret != nil && s.tls != nil {
 		if err := r.put(ctx, secret); err != nil {
 			return err
 		}
@@ -102,6 +101,14 @@ func (r *Reconciler) createSeed(ctx context.Context, s *state, ordinal int32) er
 		}
 	}
 	return r.create(ctx, r.newSeedPod(s, ordinal, plan.RevisionFloor(s.Restore.Status)))
+}
+
+// newSeedSecret returns the seed pod's copy of the agent's certificates, or nil if it needs none.
+func (s *state) newSeedSecret() *corev1.Secret {
+	if spec := s.Restore.Spec; spec.Agent == nil && (spec.Backup == nil || s.Names.Namespace == s.Restore.Namespace) {
+		return nil
+	}
+	return &corev1.Secret{ObjectMeta: s.meta(s.Names.Namespace, secretName(s.Restore), seedRole), Data: s.tls}
 }
 
 // put creates or replaces a Secret.

@@ -107,6 +107,7 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.InitialData, s.placement = s.tenant.Spec.InitialData, s.tenant.Spec.Placement
+	s.TenantPaused = apimeta.IsStatusConditionTrue(s.tenant.Status.Conditions, v1alpha1.PausedCondition)
 	if name := s.tenant.Status.Namespace; name != "" && s.target == nil {
 		namespace, err := agentrun.Find[corev1.Namespace](ctx, r.Direct, client.ObjectKey{Name: name})
 		if err != nil {

@@ -128,6 +128,9 @@ func (r *Reconciler) observeAdmission(ctx context.Context, s *state) (err error)
 		if s.SeedRefused.Reason == "" {
 			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))
 		}
+		if secret := s.newSeedSecret(); secret != nil && err == nil && s.SeedRefused.Reason == "" {
+			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, secret)
+		}
 	}
 	return err
 }

@@ -50,6 +50,9 @@ func (d *decision) blockerReport() string {
 	if d.endangersRetainedData() {
 		return "; this request would be refused, because " + d.retainedDataAdvice()
 	}
+	if d.TenantPaused {
+		return "; the restore would wait, because the tenant is paused"
+	}
 	return ""
 }
 

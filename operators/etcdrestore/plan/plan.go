@@ -51,6 +51,7 @@ const (
 	SourceChangedReason        = "SourceChanged"
 	VolumeStuckReason          = "VolumeStuck"
 	WorkloadMissingReason      = "WorkloadMissing"
+	TenantPausedReason         = "TenantPaused"
 )
 
 // PrepareName returns the name of the pod that verifies and serves the backup.
@@ -79,6 +80,8 @@ type Observed struct {
 	Workload     Workload `json:"workload"`
 	// Members is indexed by ordinal.
 	Members [etcdnames.MaxMembers]Member `json:"members"`
+	// TenantPaused is true while Cluster API has paused the cluster's tenant. Its members are neither stopped nor started then.
+	TenantPaused bool `json:"tenantPaused"`
 	// NoVolumes is true if the members are known to have no PersistentVolumeClaim.
 	NoVolumes bool `json:"noVolumes"`
 	// CredentialsPending is true while the tenant controller has not consumed the restored credentials.
@@ -86,7 +89,7 @@ type Observed struct {
 
 	// SourceProblem is a missing EtcdBackup, Secret or volume.
 	SourceProblem agentpod.Problem `json:"sourceProblem"`
-	// SeedRefused is why admission would reject the seed pod.
+	// SeedRefused is why admission would reject the seed pod or its Secret.
 	SeedRefused agentpod.Problem `json:"seedRefused"`
 	// ExpectedRevision is the least that the prepare pod must find, if it restores the latest revision.
 	ExpectedRevision int64 `json:"expectedRevision"`

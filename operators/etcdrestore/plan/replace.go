@@ -17,7 +17,7 @@ func (d *decision) stop() phase.Outcome {
 	if d.holdsLock() {
 		return phase.First(d.checkCanceled, d.checkCluster, d.awaitStopped)
 	}
-	return phase.First(d.checkRequest, d.checkPrepared, d.checkKMS, d.takeLock)
+	return phase.First(d.checkRequest, d.checkNotPaused, d.checkPrepared, d.checkKMS, d.takeLock)
 }
 
 // checkPrepared waits until an agent serves the verified data, so that the members are not stopped before that.

@@ -13,7 +13,7 @@ import (
 
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
-	return phase.First(d.checkRequest, d.checkDryRunAdmission, d.verifySource, d.checkKMS, d.reportDryRun,
+	return phase.First(d.checkRequest, d.checkNotPaused, d.checkDryRunAdmission, d.verifySource, d.checkKMS, d.reportDryRun,
 		d.restoreCredentials, d.awaitWorkload, d.commit)
 }
 
@@ -189,12 +189,23 @@ func (d *decision) needsForeignCredentials(isNew bool) bool {
 	return d.isTenant() && (isNew || d.Workload.Exists && ReplacesData(d.Restore))
 }
 
+// checkNotPaused holds back all but a dry run, which needs nothing from the tenant's controller.
+func (d *decision) checkNotPaused() phase.Outcome {
+	if d.TenantPaused && !d.spec.DryRun {
+		return phase.Stall(TenantPausedReason, "the restore waits, because the tenant is paused; resume its Cluster, or "+
+			"remove its annotation cluster.x-k8s.io/paused")
+	}
+	return phase.Proceed()
+}
+
 // awaitOwner waits for the controller of the tenant or the standalone workload, and quotes what stalls it.
 func (d *decision) awaitOwner(reason, message string) phase.Outcome {
-	if d.OwnerProblem == "" {
-		return d.wait("%s", message)
-	}
-	return d.waitOrStall(reason, message+": "+d.OwnerProblem)
+	return phase.First(d.checkNotPaused, func() phase.Outcome {
+		if d.OwnerProblem == "" {
+			return d.wait("%s", message)
+		}
+		return d.waitOrStall(reason, message+": "+d.OwnerProblem)
+	})
 }
 
 func (d *decision) awaitWorkload() phase.Outcome {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"regexp"
 	"strconv"
 	"time"
@@ -83,11 +84,11 @@ func IsRefused(err error) bool {
 	return IsDenied(err) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }
 
-// CheckAdmission creates a pod as a dry run, and returns why it is rejected.
-func CheckAdmission(ctx context.Context, c client.Client, pod *corev1.Pod) (agentpod.Problem, error) {
-	err := client.IgnoreAlreadyExists(c.Create(ctx, pod, client.DryRunAll))
+// CheckAdmission creates an object as a dry run, and returns why it is rejected.
+func CheckAdmission(ctx context.Context, c client.Client, o client.Object) (agentpod.Problem, error) {
+	err := client.IgnoreAlreadyExists(c.Create(ctx, o, client.DryRunAll))
 	if IsRefused(err) {
-		return agentpod.Refused(fmt.Sprintf("pod %s is rejected: %v", pod.Name, err)), nil
+		return agentpod.Refused(fmt.Sprintf("%s %s is rejected: %v", reflect.TypeOf(o).Elem().Name(), o.GetName(), err)), nil
 	}
 	return agentpod.Problem{}, err
 }

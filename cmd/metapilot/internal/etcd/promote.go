@@ -35,7 +35,8 @@ source: stop its clients first. The exit code is 1 if the promotion is refused o
 		Args: cli.ExactArgs("MIRROR"),
 	}
 	p.waiting.Register(cmd.Flags(), 15*time.Minute)
-	cmd.Flags().BoolVar(&p.force, "force", false, "Promote a standby whose copy is incomplete or differs from the source.")
+	cmd.Flags().BoolVar(&p.force, "force", false,
+		"Promote even if the copy is incomplete or differs from the source, or if the promotion could stall after the learner has stopped.")
 	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "Report the possible loss, without changing anything.")
 	cmd.Flags().BoolVarP(&p.yes, "yes", "y", false, "Skip the confirmation.")
 	return o.RunWithClient(cmd, func(cmd *cobra.Command, c client.Client, key client.ObjectKey) (cli.Result, error) {

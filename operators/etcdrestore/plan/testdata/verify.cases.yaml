@@ -34,6 +34,16 @@ cases:
 - name: a seed pod that would be rejected keeps the cluster running
   given: {seedRefused: {reason: FailedCreate}}
   want: Verifying Stalled/FailedCreate []
+- name: a paused tenant is not locked
+  given: {tenantPaused: true}
+  want: Verifying Stalled/TenantPaused []
+- name: a tenant that is paused after the verification is not locked
+  given: {tenantPaused: true, restore: {status: {phase: Stopping}}}
+  want: Stopping Stalled/TenantPaused []
+- name: a dry run verifies the backup of a paused tenant
+  given: {tenantPaused: true, restore: {spec: {dryRun: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: the restore would wait, because the tenant is paused
 - name: a backup of a newer etcd
   given: {workload: {etcdVersion: v3.6.14}, prepare: {result: {etcdVersion: 3.7.1}}}
   want: Failed Stalled/NewerEtcdVersion []
