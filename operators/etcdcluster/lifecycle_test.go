@@ -73,10 +73,26 @@ var lifeCycle = []struct {
 		s.kubelet.TakeStarted(s.names.Namespace)
 		requestResize(s)
 	}, want: func(s *subject) {
-		s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.ProgressingReason, "Cluster API has paused the tenant")
+		s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.ProgressingReason, "needs a new pod, but only a crashed member gets one while the tenant is paused")
 		if started := s.kubelet.TakeStarted(s.names.Namespace); len(started) > 0 {
 			s.t.Errorf("%v were restarted", started)
 		}
+	}},
+	{name: "new pod while paused", tenantOnly: true, start: func(s *subject) {
+		s.must(s.client.Delete(s.t.Context(), s.pod(1)))
+	}, want: func(s *subject) {
+		wantResized(s)
+		s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.UpToDateReason, "")
+	}},
+	{name: "restore while paused", tenantOnly: true, start: func(s *subject) {
+		s.startRestore("paused", fmt.Sprintf(`"empty": true, "replaceClusterID": %q`, s.before.Identity.ClusterID))
+	}, want: func(s *subject) {
+		r := s.restore("paused")
+		s.awaitCondition(r, v1alpha1.StalledCondition, "TenantPaused")
+		s.must(s.client.Delete(s.t.Context(), r))
+		s.awaitGone(r)
+		s.awaitServing(3)
+		requestResize(s)
 	}},
 	{name: "resume", tenantOnly: true, start: func(s *subject) {
 		s.patch(s.owner, `{"metadata": {"annotations": {"cluster.x-k8s.io/paused": null}}}`)

@@ -53,12 +53,12 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 // rescue is all that happens to a frozen etcd. A rollout may end, but none starts, because it would hold back drains.
 func (r *Reconciler) rescue(ctx context.Context, t *tenantEtcd) error {
 	t.checkRestarts(ctx)
-	step, problem := etcdset.DecideRescue(t.Workload, t.frozenBy)
-	err := errors.Join(t.DryRunErr, r.restart(ctx, t.liveSet, step))
-	if problem.Reason == "" {
+	err := errors.Join(t.DryRunErr, r.restart(ctx, t.liveSet, t.NextRescue()))
+	condition := t.FrozenCondition(t.frozenBy, t.upToDate)
+	if condition == nil {
 		return err
 	}
-	o := outcome{condition: problem.Condition(), rollingOut: t.Cluster.Status.RollingOut && len(t.Outdated()) > 0}
+	o := outcome{condition: *condition, rollingOut: t.Cluster.Status.RollingOut && len(t.Outdated()) > 0}
 	return errors.Join(err, r.report(ctx, t.Cluster, o))
 }
 
@@ -80,9 +80,8 @@ func (t *tenantEtcd) outcome(p etcdset.Plan) outcome {
 // changesNothing reports whether a reconcile would write nothing, and then when to check again.
 func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd) (recheck time.Duration, _ bool) {
 	if t.frozenBy != "" {
-		_, problem := etcdset.DecideRescue(t.Workload, t.frozenBy)
 		mayNeedRescue := slices.ContainsFunc(t.Pods, func(p etcdset.Pod) bool { return p.NeedsResize && !p.Ready })
-		return 0, problem.Reason == "" && len(t.MissingPods()) == 0 && !mayNeedRescue
+		return 0, t.FrozenCondition(t.frozenBy, t.upToDate) == nil && len(t.MissingPods()) == 0 && !mayNeedRescue
 	}
 	p := etcdset.Decide(t.Workload)
 	if t.Spec.Delete || p.Preflight != nil || len(p.Remove)+len(t.Outdated())+len(t.MissingPods()) > 0 {

@@ -29,6 +29,8 @@ type tenantEtcd struct {
 
 	// frozenBy is why members are only rescued, or "" if the Spec is applied.
 	frozenBy string
+	// upToDate is true if the stored Spec is current, and its template is deployed.
+	upToDate bool
 }
 
 // isPaused reports whether Cluster API has paused a tenant, so that its objects can be moved.
@@ -54,9 +56,10 @@ func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key c
 	if err := errors.Join(specErr, t.readErr, t.readPods(ctx)); err != nil {
 		return nil, err
 	}
+	t.upToDate = current && (t.Spec.Template == nil || t.Spec.Template.Annotations[etcdset.HashAnnotation] == t.Deployed.Hash)
 	switch {
 	case isPaused(t.Tenant):
-		t.frozenBy = "Cluster API has paused the tenant"
+		t.frozenBy = "the tenant is paused"
 	case !current || !t.Spec.Fits(t.Deployed):
 		t.frozenBy = "the TenantCluster has not passed on its current settings"
 	default:

@@ -16,24 +16,42 @@ var rejectionReasons = []string{
 	v1alpha1.EtcdRolledBackReason, v1alpha1.PreflightFailedReason, v1alpha1.PreflightRefusedReason, v1alpha1.ObjectRefusedReason,
 }
 
-// DecideRescue is Decide while no Spec may be applied, for the given cause. It only rescues members, and keeps
-// WorkloadReady true to the pods. The zero Problem means that the stored condition still holds.
-func DecideRescue(w Workload, cause string) (disruption.Step, Problem) {
-	step := w.NextRescue()
+// FrozenCondition keeps WorkloadReady true to the pods while no Spec may be applied, for the given cause, and members are
+// only rescued. upToDate is true if the StatefulSet has the current Spec. It returns nil if the stored condition holds.
+func (w Workload) FrozenCondition(cause string, upToDate bool) *metav1.Condition {
 	stored := apimeta.FindStatusCondition(w.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition)
-	switch {
-	case stored == nil, stored.Reason == DeletedReason, w.Spec.Delete: // Missing pods and volumes are no fault.
-		return step, Problem{}
-	case slices.Contains(rejectionReasons, stored.Reason):
-		return step, w.dataProblem()
-	case stored.Status == metav1.ConditionTrue && len(w.Outdated()) == 0 && w.Refusal == "" && (w.Ready() > 0 || w.isStopped()):
-		return step, Problem{}
+	if stored == nil || stored.Reason == DeletedReason || w.Spec.Delete { // Missing pods and volumes are no fault.
+		return nil
 	}
-	waiting := Problem{ProgressingReason, "nothing is changed but to rescue a member, because " + cause + w.unreadyPods()}
-	if i := slices.IndexFunc(w.Pods, func(p Pod) bool { return p.Pinned }); i >= 0 {
-		waiting.Message += "; " + w.Pods[i].whyPinned()
+	problem := w.dataProblem()
+	if !slices.Contains(rejectionReasons, stored.Reason) {
+		problem = cmp.Or(problem, w.admissionProblem(w.Deployed.Hash), w.frozenProblem(cause, upToDate || stored.Status == metav1.ConditionTrue))
+	} else if problem.Reason == "" {
+		return nil
 	}
-	return step, cmp.Or(w.dataProblem(), w.admissionProblem(w.Deployed.Hash), waiting)
+	if problem.Reason == "" && stored.Status == metav1.ConditionTrue {
+		return nil
+	}
+	return new(problem.Condition())
+}
+
+// frozenProblem says what waits.
+func (w Workload) frozenProblem(cause string, upToDate bool) Problem {
+	var message string
+	switch outdated := w.Outdated(); {
+	case len(outdated) > 0:
+		message = outdated[0].Name + " needs a new pod, but only a crashed member gets one while " + cause
+		if i := slices.IndexFunc(outdated, func(p Pod) bool { return p.Pinned }); i >= 0 {
+			message = outdated[i].whyPinned()
+		}
+	case !upToDate:
+		message = "no settings are applied while " + cause
+	case w.Ready() == 0 && !w.isStopped():
+		message = "waiting for the members to start; their StatefulSet is not repaired while " + cause
+	default:
+		return Problem{}
+	}
+	return Problem{ProgressingReason, message + w.unreadyPods()}
 }
 
 // NextRescue picks a member that needs a rescue, ahead of any rollout. Of the Spec it needs only the name, so a member

@@ -1,6 +1,7 @@
 package etcdset
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -18,24 +19,28 @@ func TestConditionFollowsThePodsWhileNoSpecIsApplied(t *testing.T) {
 	for name, c := range map[string]struct {
 		stored                string
 		change                func(*Workload)
+		outdated              bool
 		restart, reason, text string
 	}{
 		"healthy":   {change: func(*Workload) {}},
 		"lost data": {change: loseData, reason: v1alpha1.DataLostReason},
-		"rescue":    {change: crash, restart: "etcd-0", reason: ProgressingReason, text: "because it is paused; etcd-0: OOMKilled"},
+		"rescue":    {change: crash, restart: "etcd-0", reason: ProgressingReason, text: "while it is paused; etcd-0: OOMKilled"},
 		"rescue on a cordoned node": {
 			change: func(w *Workload) { crash(w); w.Pods[0].Pinned = true }, reason: ProgressingReason, text: "local to node n1",
 		},
 		"rescue that admission rejects": {
 			change: func(w *Workload) { crash(w); w.Refusal = "exceeded quota" }, reason: ReplacementRefusedReason, text: "quota",
 		},
-		"rejected pod":           {change: func(w *Workload) { w.Pods, w.Refusal = nil, "exceeded quota" }, reason: v1alpha1.FailedCreateReason},
-		"data that came back":    {stored: v1alpha1.DataLostReason, change: func(*Workload) {}, reason: ProgressingReason},
-		"rolled back":            {stored: v1alpha1.EtcdRolledBackReason, change: crash, restart: "etcd-0"},
-		"rolled back, then lost": {stored: v1alpha1.EtcdRolledBackReason, change: loseData, reason: v1alpha1.DataLostReason},
-		"being deleted":          {stored: ProgressingReason, change: func(w *Workload) { loseData(w); w.Spec.Delete = true }},
-		"deleted":                {stored: DeletedReason, change: loseData},
-		"hibernated":             {change: func(w *Workload) { w.Pods, w.Spec.Stop, w.Cluster.Status.Hibernated = nil, true, true }},
+		"rejected pod":                      {change: func(w *Workload) { w.Pods, w.Refusal = nil, "exceeded quota" }, reason: v1alpha1.FailedCreateReason},
+		"data that came back":               {stored: v1alpha1.DataLostReason, change: func(*Workload) {}, reason: UpToDateReason},
+		"settings that wait":                {stored: v1alpha1.DataLostReason, outdated: true, change: func(*Workload) {}, reason: ProgressingReason},
+		"settings that are about to arrive": {outdated: true, change: func(*Workload) {}},
+		"no StatefulSet":                    {change: func(w *Workload) { w.Pods, w.Deployed = nil, Deployed{} }, reason: ProgressingReason},
+		"rolled back":                       {stored: v1alpha1.EtcdRolledBackReason, change: crash, restart: "etcd-0"},
+		"rolled back, then lost":            {stored: v1alpha1.EtcdRolledBackReason, change: loseData, reason: v1alpha1.DataLostReason},
+		"being deleted":                     {stored: ProgressingReason, change: func(w *Workload) { loseData(w); w.Spec.Delete = true }},
+		"deleted":                           {stored: DeletedReason, change: loseData},
+		"hibernated":                        {change: func(w *Workload) { w.Pods, w.Spec.Stop, w.Cluster.Status.Hibernated = nil, true, true }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ec := &v1alpha1.EtcdCluster{}
@@ -45,7 +50,7 @@ func TestConditionFollowsThePodsWhileNoSpecIsApplied(t *testing.T) {
 				Deployed: Deployed{Spec: &appsv1.StatefulSetSpec{Replicas: new(int32(1))}},
 			}
 			c.change(&w)
-			step, got := DecideRescue(w, "it is paused")
+			step, got := w.NextRescue(), cmp.Or(w.FrozenCondition("it is paused", !c.outdated), &metav1.Condition{})
 			if step.Restart != c.restart || got.Reason != c.reason || !strings.Contains(got.Message, c.text) {
 				t.Errorf("got %+v and %+v, want %q restarted, and %q with %q", step, got, c.restart, c.reason, c.text)
 			}
