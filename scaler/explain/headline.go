@@ -164,7 +164,7 @@ func (e *Explanation) tenantPaused() *Headline {
 		return nil
 	}
 	return &Headline{
-		Summary: "Paused: the tenant's spec is not applied, and its certificates are not renewed", Reason: c.Message,
+		Summary: "Paused: the tenant is resized, but not otherwise changed or deleted, and its certificates are not renewed", Reason: c.Message,
 		Remedy: "resume the tenant's Cluster, or remove its annotation cluster.x-k8s.io/paused",
 	}
 }

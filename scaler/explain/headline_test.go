@@ -222,7 +222,7 @@ func TestPausedTenantIsNotShownAsHealthy(t *testing.T) {
 	}
 	for _, cs := range []*v1alpha1.ClusterScaler{nil, {}} {
 		got := (&Explanation{Tenant: tc, Scaler: cs, Now: monday}).Headline()
-		if got.Severity != Warning || !strings.HasPrefix(got.Summary, "Paused: the tenant's spec") {
+		if got.Severity != Warning || !strings.HasPrefix(got.Summary, "Paused: the tenant is") {
 			t.Errorf("got %+v", got)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/operators/internal/phase"
@@ -205,8 +206,8 @@ func (r *run) progress(result nodeplan.Result) phase.Outcome {
 	}
 	if len(r.Status.Moves) > 0 {
 		m := r.Status.Moves[0]
-		return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%d pods remain; moving %s/%s: %s",
-			len(result.Moves), m.Namespace, m.Name, m.Message))
+		return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%s left; moving %s/%s: %s",
+			render.Count(len(result.Moves), "pod"), m.Namespace, m.Name, m.Message))
 	}
 	if result.Problem.Reason != "" {
 		return phase.Stall(result.Problem.Reason, result.Problem.Message)
@@ -222,6 +223,6 @@ func (r *run) progress(result nodeplan.Result) phase.Outcome {
 		}
 	}
 	m := result.Moves[0]
-	return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%d pods remain; %s/%s: %s",
-		len(result.Moves), m.Namespace, m.Name, m.Message))
+	return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%s left; %s/%s: %s",
+		render.Count(len(result.Moves), "pod"), m.Namespace, m.Name, m.Message))
 }

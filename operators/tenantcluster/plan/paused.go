@@ -16,7 +16,7 @@ var healthConditions = append([]string{
 	v1alpha1.AvailableCondition, v1alpha1.EtcdClusterHealthyCondition, v1alpha1.ControlPlaneComponentsHealthyCondition,
 }, tenant.UsableConditions...)
 
-// PausedStatus returns the stored status with the current health, for a tenant whose plan is not carried out. No
+// PausedStatus returns the stored status with the current health and sizes, for a tenant whose plan is not carried out. No
 // operation advances, and no new generation is reported as applied.
 func PausedStatus(o Observed, l Location, c Config) v1alpha1.TenantClusterStatus {
 	s := *o.Tenant.Status.DeepCopy()
@@ -34,6 +34,9 @@ func PausedStatus(o Observed, l Location, c Config) v1alpha1.TenantClusterStatus
 		current = DecideTenant(o, c).Status
 	}
 	copyHealth(&s, current)
+	if !l.Stalled() {
+		copySizes(&s, current)
+	}
 	summary := tenant.Summarize(t, s.Conditions, pausedFault(s.Conditions, current.Conditions))
 	if s.Upgrade.Pending() && tenant.IsTrue(summary, v1alpha1.ReadyCondition) {
 		summary = tenant.WithReconciling(summary, "UpgradePaused", "the upgrade continues when Cluster API resumes the tenant")
@@ -59,6 +62,18 @@ func copyHealth(s *v1alpha1.TenantClusterStatus, current v1alpha1.TenantClusterS
 			c.ObservedGeneration = s.ObservedGeneration
 			apimeta.SetStatusCondition(&s.Conditions, c)
 		}
+	}
+}
+
+// copySizes reports the resizes, which continue. No replica or component is added.
+func copySizes(s *v1alpha1.TenantClusterStatus, current v1alpha1.TenantClusterStatus) {
+	for _, c := range current.Sizes {
+		if i := slices.IndexFunc(s.Sizes, func(stored v1alpha1.ComponentSize) bool { return stored.Name == c.Name }); i >= 0 {
+			s.Sizes[i].Size, s.Sizes[i].Initial = c.Size, c.Initial
+		}
+	}
+	if c := tenant.FindCondition(current.Conditions, v1alpha1.SizeAppliedCondition); c != nil {
+		apimeta.SetStatusCondition(&s.Conditions, *c)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -30,7 +31,11 @@ func TestPausedTenantReportsItsHealthOnly(t *testing.T) {
 			update := func() { tc.Status = PausedStatus(w.o, Location{Namespace: tc.Status.Namespace}, w.c) }
 			change(tc)
 			tc.Generation++
+			tenant.FindCondition(before.Conditions, v1alpha1.SizeAppliedCondition).ObservedGeneration++
 			update()
+			if c := tenant.FindCondition(tc.Status.Conditions, v1alpha1.SizeAppliedCondition); name == "replicas" && c.Reason == "PodMissing" {
+				*tenant.FindCondition(before.Conditions, c.Type) = *c
+			}
 			if !equality.Semantic.DeepEqual(tc.Status, before) {
 				t.Fatalf("the status of a healthy tenant has changed from\n%v to\n%v", before, tc.Status)
 			}
@@ -49,6 +54,18 @@ func TestPausedTenantReportsItsHealthOnly(t *testing.T) {
 				t.Errorf("after the outage, got\n%v, want\n%v", tc.Status, before)
 			}
 		})
+	}
+}
+
+func TestPausedTenantReportsItsResizes(t *testing.T) {
+	w := inspectedWorld()
+	w.o = withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+	limit := resource.MustParse("3Gi")
+	w.o.Tenant.Spec.Sizing.Etcd = &v1alpha1.EtcdSizing{Resources: v1alpha1.Resources{Limits: v1alpha1.Amounts{Memory: &limit}}}
+	w.o.Sizing.Resizing = []string{"etcd-0: resizing"}
+	got := PausedStatus(w.o, Location{Namespace: w.o.Tenant.Status.Namespace}, w.c)
+	if size := got.Sizes[0].Size; !size.Limits.Memory.Equal(limit) || !tenant.IsFalse(got.Conditions, v1alpha1.SizeAppliedCondition) {
+		t.Errorf("got the size %v and the conditions %v", size, got.Conditions)
 	}
 }
 

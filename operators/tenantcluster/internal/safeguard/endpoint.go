@@ -37,6 +37,12 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 		return nil
 	}
 	if !isAvailable(c.tenant) {
+		// A known outage of the endpoint stands, so that evictions stay paused when the API servers return.
+		if last := c.findCondition(v1alpha1.EndpointReachableCondition); last != nil && last.Status != metav1.ConditionFalse {
+			c.setCondition(metav1.Condition{
+				Type: last.Type, Status: metav1.ConditionUnknown, Reason: "NotProbed", Message: "the tenant's API servers are not available",
+			})
+		}
 		return nil
 	}
 	roots, err := c.servingCAs(ctx)

@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -137,13 +138,25 @@ func TestEndpointOutage(t *testing.T) {
 	e.routes[endpoint] = api
 	awaitCondition(reachable, "True")
 
+	setAvailable := func(status metav1.ConditionStatus) {
+		tc := e.tenant()
+		apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.AvailableCondition).Status = status
+		e.must(e.Client.Status().Update(t.Context(), tc))
+	}
+	setAvailable(metav1.ConditionFalse)
+	e.expect(1, reachable, "Unknown NotProbed")
+	setAvailable(metav1.ConditionTrue)
+	e.expect(1, reachable, "True")
+
 	clear(e.routes)
 	e.expect(failureThreshold, reachable, "True") // The API servers are down, which is not the endpoint's fault.
 	e.routes[service] = api
 	e.await("the node is tainted", e.evicts)
 	e.expect(failureThreshold-1, reachable, "True")
 	awaitCondition(paused, "True")
-	e.expect(0, reachable, "False EndpointUnreachable")
+	setAvailable(metav1.ConditionFalse)
+	e.expect(1, reachable, "False EndpointUnreachable")
+	setAvailable(metav1.ConditionTrue)
 	e.await("the policy is in force", func() bool { return apierrors.IsInvalid(e.tryTaint(corev1.TaintNodeUnreachable, time.Now())) })
 	e.await("the taint is removed", func() bool { e.after(1, paused); return !e.evicts() })
 	since := time.Now()
