@@ -67,7 +67,7 @@ func LimitAt(pod *corev1.Pod, container string, terminated *corev1.ContainerStat
 	case terminated.FinishedAt.Time.Before(last.At.Truncate(time.Second)):
 		return last.From
 	case !last.inEffectAt(terminated.FinishedAt.Time):
-		return lowerLimit(last.From, last.To)
+		return lowerLimit(lowerLimit(last.From, last.To), specLimit(pod, container))
 	case last.To != specLimit(pod, container):
 		return actualLimit(pod, container) // it was resized a moment ago, or by somebody else
 	}

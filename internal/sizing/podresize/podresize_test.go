@@ -118,6 +118,19 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), larger), hasSettled, resized(noon.Add(time.Minute), larger)),
 			[]Kill{{"a", noon, 512 * mi}},
 		},
+		"at a limit that somebody else has set, and that a resize then undoes": {
+			running(resized(noon, larger), hasSettled, has(withLimit("128Mi")), resized(noon.Add(time.Minute), larger),
+				state(killed("a", noon.Add(61*time.Second)), none)),
+			[]Kill{{"a", noon.Add(61 * time.Second), 128 * mi}},
+		},
+		"the same in a pod that was never resized, before the kubelet reports that limit": {
+			running(runsWith(withLimit("512Mi")), has(withLimit("128Mi")), resized(noon, withLimit("512Mi")), state(killed("a", noon), none)),
+			[]Kill{{"a", noon, 128 * mi}},
+		},
+		"at a limit that somebody else has set during a resize": {
+			running(resized(noon, larger), has(withLimit("128Mi")), state(killed("a", noon.Add(time.Minute)), none)),
+			[]Kill{{"a", noon.Add(time.Minute), 128 * mi}},
+		},
 		"while two resizes in a row are put off": {
 			running(resized(noon, larger), waitsFor("Deferred", "node is full"), resized(noon.Add(time.Minute), size("50m", "96Mi", "", "2Gi")),
 				state(started(), killed("a", noon.Add(2*time.Minute)))),
