@@ -39,7 +39,7 @@ func (f etcdFixture) testPromote(t *testing.T) {
 	}
 	f.check(t, map[string]string{
 		"promote dr --yes": "error: no complete copy; pass --force", "promote dr --force --dry-run": "any key",
-		"promote dr --force": "error: was not confirmed",
+		"promote dr --force": "error: was not confirmed", "promote dr --dry-run --force": "no complete copy",
 	})
 	if err := f.Get(t.Context(), client.ObjectKeyFromObject(m), m); err != nil || m.Spec.Promote != nil {
 		t.Fatalf("a refused promotion was requested: %v", err)

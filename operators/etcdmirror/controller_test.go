@@ -163,7 +163,14 @@ func testLearnerUnderQuota(f *fixture) {
 	quota.Status.Hard[corev1.ResourceSecrets], quota.Status.Used[corev1.ResourceSecrets] = resource.MustParse("7"), resource.MustParse("7")
 	must(t, f.Status().Update(ctx, quota))
 	awaitPromotable(false)
+	for _, pods := range []string{"2", "1", "2"} { // The promotion needs two pods in place of the learner's.
+		quota.Status.Hard = corev1.ResourceList{corev1.ResourcePods: resource.MustParse(pods)}
+		quota.Status.Used = corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}
+		must(t, f.Status().Update(ctx, quota))
+		awaitPromotable(pods == "2")
+	}
 	setQuota("1279Mi", "256Mi")
+	awaitPromotable(false)
 	must(t, f.patch("spec: {promote: {}}"))
 	f.await("dr", v1alpha1.FailedCreateReason, "the pods of a promotion are rejected")
 	f.write("/2") // The standby still follows the source.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -24,28 +23,15 @@ func (r *Reconciler) observePromotion(ctx context.Context, s *state) error {
 		return nil
 	}
 	set := s.newLearner(r.Config, &plan.Plan{Workload: plan.Serve})
-	agent, restore := set.Spec.Template.Spec.Containers[0], *agentrun.NewPod(r.Config, nil).Container()
-	restore.Name = "restore"
-	var errs error
-	try := func(containers ...corev1.Container) agentpod.Problem {
-		set.Spec.Template.Spec.Containers = containers
-		w, rollout := r.checkLearner(ctx, s, set)
-		errs = errors.Join(errs, rollout.DryRunErr)
-		_, problem := etcdset.DecideLearner(w)
-		if w.Refusal != "" {
-			problem.Message = "the pods of a promotion are rejected: " + agentpod.Refused(w.Refusal).Message
-		}
-		return agentpod.Problem{Reason: problem.Reason, Message: problem.Message}
-	}
-	// As one pod, a quota counts both in place of the old one. Any other limit applies to each of them.
-	s.PromotionProblem = try(agent, restore)
-	if s.PromotionProblem.Reason == v1alpha1.FailedCreateReason && !strings.Contains(s.PromotionProblem.Message, "exceeded quota") {
-		s.PromotionProblem = cmp.Or(try(agent), try(restore))
+	w, rollout := r.checkLearner(ctx, s, set, *agentrun.NewPod(r.Config, nil).Container())
+	_, problem := etcdset.DecideLearner(w)
+	if w.Refusal != "" {
+		problem.Message = "the pods of a promotion are rejected: " + agentpod.Refused(w.Refusal).Message
 	}
 	secret, err := agentrun.CheckAdmission(ctx, r.Client, &corev1.Secret{ObjectMeta: meta(s.Mirror, restoreName(s.Mirror))})
-	s.PromotionProblem, errs = cmp.Or(s.PromotionProblem, secret), errors.Join(errs, err)
-	if errs != nil { // The last result stands, and the lag is still reported.
-		ctrl.LoggerFrom(ctx).Error(errs, "Failed to try the pods of a promotion")
+	s.PromotionProblem = cmp.Or(agentpod.Problem{Reason: problem.Reason, Message: problem.Message}, secret)
+	if err := errors.Join(rollout.DryRunErr, err); err != nil { // The last result stands, and the lag is still reported.
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to try the pods of a promotion")
 		s.PromotionProblem = storedPromotionProblem(s.Mirror)
 	}
 	return nil

@@ -43,7 +43,10 @@ func (r *Reconciler) rollOutLearner(ctx context.Context, s *state, p *plan.Plan,
 }
 
 // checkLearner treats set as deployed, but not yet seen by its controller, so that its pod is the one that is tried.
-func (r *Reconciler) checkLearner(ctx context.Context, s *state, set *appsv1.StatefulSet) (etcdset.Workload, *member.Rollout) {
+// companion are the containers of a second pod that has to fit beside it.
+func (r *Reconciler) checkLearner(
+	ctx context.Context, s *state, set *appsv1.StatefulSet, companion ...corev1.Container,
+) (etcdset.Workload, *member.Rollout) {
 	w := etcdset.Workload{Now: s.Now, Spec: etcdset.Spec{Meta: set.ObjectMeta}, Deployed: etcdset.ReadDeployed(s.learner)}
 	w.Cluster = &v1alpha1.EtcdCluster{} // The operations of neither cluster hold a learner back.
 	if hash := set.Spec.Template.Annotations[etcdset.HashAnnotation]; hash != w.Deployed.Hash {
@@ -53,7 +56,9 @@ func (r *Reconciler) checkLearner(ctx context.Context, s *state, set *appsv1.Sta
 	owner.UID = s.Mirror.UID // A dry run needs an owner with any UID.
 	rollout := &member.Rollout{
 		Client: r.Client, Direct: r.Direct, StatefulSet: s.learner, PodsByName: map[string]*corev1.Pod{},
-		Replacement: podresize.Replacement{Owner: owner, Container: set.Spec.Template.Spec.Containers[0].Name, Optional: "etcd"},
+		Replacement: podresize.Replacement{
+			Owner: owner, Container: set.Spec.Template.Spec.Containers[0].Name, Optional: "etcd", Companion: companion,
+		},
 	}
 	for i, pod := range s.pods {
 		rollout.PodsByName[pod.Name], w.Pods = &s.pods[i], append(w.Pods, etcdset.ReadPod(&pod))

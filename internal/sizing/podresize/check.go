@@ -1,6 +1,7 @@
 package podresize
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -33,6 +34,11 @@ func AdmittedSize(ctx context.Context, c client.Client, r Replacement) (*corev1.
 	}
 	result, err := dryRun(ctx, c, pod)
 	return result.sizeOf(r.Container), err
+}
+
+// isFinal reports a refusal that does not end when the old pods are gone.
+func (result admissionResult) isFinal() bool {
+	return result.refusal != "" && !exceedsQuota(result.refusal)
 }
 
 func (result admissionResult) sizeOf(container string) *corev1.ResourceRequirements {
@@ -71,16 +77,24 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 		return admissionResult{}, err
 	}
 	result, err := dryRun(ctx, c, pod)
-	if conclusive := !exceedsQuota(result.refusal) && (result.refusal != "" || replicas <= 1); err != nil || conclusive {
+	if err != nil || result.isFinal() || result.refusal == "" && replicas <= 1 && r.Companion == nil {
 		return result, err
 	}
-	old, err = livePods(ctx, c, old)
-	if err != nil {
+	d := demand{pod: result.admitted, replicas: replicas, quotaMessage: result.refusal}
+	if r.Companion != nil {
+		d.companion = pod.DeepCopy()
+		d.companion.Spec.Containers = r.Companion
+		second, err := dryRun(ctx, c, d.companion)
+		if err != nil || second.isFinal() {
+			return second, err
+		}
+		d.companion = cmp.Or(second.admitted, d.companion)
+	}
+	if d.old, err = livePods(ctx, c, old); err != nil {
 		return admissionResult{}, err
 	}
-	d := demand{pod: result.admitted, replicas: replicas, old: old, quotaMessage: result.refusal}
 	if d.pod == nil {
-		d.pod = r.estimate(pod, old)
+		d.pod = r.estimate(pod, d.old)
 	}
 	result.refusal, err = checkQuotas(ctx, c, d)
 	return result, err

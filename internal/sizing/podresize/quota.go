@@ -22,6 +22,7 @@ import (
 type demand struct {
 	pod          *corev1.Pod // a new pod
 	replicas     int
+	companion    *corev1.Pod // one more new pod, or nil
 	old          []*corev1.Pod
 	quotaMessage string // quota admission's message for one new pod on top of the old ones; may be empty
 }
@@ -57,10 +58,13 @@ func (d demand) exceeds(quota *corev1.ResourceQuota) string {
 	perPod := union(usage(d.pod), requested) // Prefer the API server's own figures to the estimate.
 	for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
 		need, hard, used := perPod[name].DeepCopy(), quota.Status.Hard[name], quota.Status.Used[name].DeepCopy()
+		need.Mul(int64(d.replicas))
+		if d.companion != nil {
+			need.Add(usage(d.companion)[name])
+		}
 		if need.IsZero() {
 			continue
 		}
-		need.Mul(int64(d.replicas))
 		for _, old := range d.old {
 			if inScope(old, quota) {
 				used.Sub(usage(old)[name])

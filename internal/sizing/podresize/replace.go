@@ -35,6 +35,8 @@ type Replacement struct {
 	// Optional names a container that the owner may drop from its template. Any other that only the old pod has is taken
 	// for a sidecar that admission injects.
 	Optional string
+	// Companion are the containers of a second pod that has to be admitted beside the new one, with the same pod settings.
+	Companion []corev1.Container
 }
 
 // Covers reports whether the pod was created when Size was already in effect, so that its replacement would be no

@@ -79,8 +79,14 @@ func confirmPromotion(cmd *cobra.Command, m *v1alpha1.EtcdMirror) bool {
 
 func writeMirror(out *render.Text, m *v1alpha1.EtcdMirror) {
 	s := &m.Status
+	var risk string
+	if c := apimeta.FindStatusCondition(s.Conditions, v1alpha1.PromotableCondition); c != nil && c.Status != metav1.ConditionTrue &&
+		s.Phase == v1alpha1.MirrorMirroring {
+		risk = c.Message
+	}
 	out.Fields("", cli.Field("EtcdMirror", m.Namespace+"/"+m.Name), cli.Field("Phase", s.Phase), cli.Field("Target", m.Spec.Target.Name),
 		cli.Field("Mirrored revision", formatNonZero("%d", s.Revision)), cli.Field("Synced until", formatTime(s.SyncedUntil)),
 		cli.Field("Target revision", formatNonZero("%d", s.TargetRevision)), cli.Field("Possible loss", s.PossibleLoss),
+		cli.Field("Not promotable", risk),
 		cli.Field("Stalled", cmp.Or(apimeta.FindStatusCondition(s.Conditions, v1alpha1.StalledCondition), &metav1.Condition{}).Message))
 }
