@@ -26,6 +26,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 // state is the input of the plan, and the objects that are needed to carry it out.
@@ -217,11 +218,18 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	} else if claim != nil {
 		m.ClaimStuck = s.Now.Sub(claim.DeletionTimestamp.Time) > 2*time.Minute
 	}
+	return r.observeNode(ctx, m, s.pods[i])
+}
+
+func (r *Reconciler) observeNode(ctx context.Context, m *plan.Member, pod *corev1.Pod) error {
 	if m.Pod.Node == "" {
 		return nil
 	}
 	node, err := agentrun.Find[corev1.Node](ctx, r.Direct, client.ObjectKey{Name: m.Pod.Node})
 	m.NodeDown = node == nil || !nodefit.IsReady(node)
+	if !m.NodeDown && m.HasClaim {
+		m.Pinned, err = member.IsPinned(ctx, r.Direct, pod, false)
+	}
 	return err
 }
 

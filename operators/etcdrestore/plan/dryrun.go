@@ -53,6 +53,9 @@ func (d *decision) blockerReport() string {
 	if d.TenantPaused {
 		return "; the restore would wait, because the tenant is paused"
 	}
+	if why := d.whyVolumeIsPinned(); why != "" {
+		return "; the restore would wait, because " + why
+	}
 	return ""
 }
 

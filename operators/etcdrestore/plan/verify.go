@@ -14,7 +14,7 @@ import (
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
 	return phase.First(d.checkRequest, d.checkNotPaused, d.checkDryRunAdmission, d.verifySource, d.checkKMS, d.reportDryRun,
-		d.restoreCredentials, d.awaitWorkload, d.commit)
+		d.restoreCredentials, d.awaitWorkload, d.checkVolume, d.commit)
 }
 
 func (d *decision) verifySource() phase.Outcome {
@@ -22,7 +22,7 @@ func (d *decision) verifySource() phase.Outcome {
 	case d.spec.Backup != nil:
 		return phase.First(d.runPrepare, d.checkOwner, d.checkEnd, d.checkFit, d.checkCredentials, d.recordBackup)
 	case d.spec.Survivor != nil:
-		return phase.First(d.chooseSurvivor, d.trySurvivor)
+		return phase.First(d.chooseSurvivor, d.checkVolume, d.trySurvivor)
 	case d.spec.Agent != nil:
 		return phase.First(d.awaitAgent, d.checkCredentials)
 	}
@@ -220,22 +220,8 @@ func (d *decision) commit() phase.Outcome {
 	d.status.Namespace = d.Names.Namespace
 	d.status.Previous.Revision = d.knownRevision()
 	d.status.KeepLock = d.Cluster.Status.Lock != nil
-	if d.spec.Survivor == nil {
-		d.status.Member = d.Names.PodName(d.chooseVolume())
-	}
+	d.status.Member = d.Names.PodName(d.chooseVolume())
 	return phase.Proceed()
-}
-
-// chooseVolume picks the member that gets the data: the first whose node is up. Since the StatefulSet starts every
-// ordinal below it too, a low one is best. A member without a pod and a claim gets a new volume.
-func (d *decision) chooseVolume() int32 {
-	for i, m := range d.Members {
-		stranded := m.HasClaim && m.Pod.Problem.Reason == v1alpha1.UnschedulableReason
-		if !m.NodeDown && !stranded {
-			return int32(i)
-		}
-	}
-	return 0
 }
 
 // RevisionFloor returns a revision that the restored cluster must exceed. Without a recorded identity, an earlier

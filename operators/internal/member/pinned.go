@@ -11,15 +11,16 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
-// isPinned reports whether a pod's replacement could not run, because its volume is local to a node that takes no new pods.
-// A NodeOperation can let the new pod pass a cordon. A tool that takes the node for empty deletes the volume with it.
-func isPinned(ctx context.Context, apiReader client.Reader, pod *corev1.Pod) (bool, error) {
+// IsPinned reports whether no new pod could use a member's volume, because it is local to a node that takes no new pods.
+// A tool that takes the node for empty deletes the volume with it. With restart, the new pod is the member's own, which a
+// NodeOperation can let pass a cordon.
+func IsPinned(ctx context.Context, apiReader client.Reader, pod *corev1.Pod, restart bool) (bool, error) {
 	if pod.Spec.NodeName == "" {
 		return false, nil
 	}
 	node, claim, volume := &corev1.Node{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
 	err := apiReader.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, node)
-	passesCordon := pod.Annotations[drainapi.RestartAnnotation] != "" || nodefit.ReplacementToleratesCordon(pod)
+	passesCordon := restart && pod.Annotations[drainapi.RestartAnnotation] != "" || nodefit.ReplacementToleratesCordon(pod)
 	if nodefit.HasDrainTaint(node) || node.Spec.Unschedulable && !passesCordon {
 		err = apiReader.Get(ctx, claimKey(pod), claim)
 	}

@@ -49,7 +49,7 @@ func TestIsPinned(t *testing.T) {
 			pods[0].Status.Conditions = nil
 		}
 		reader := fake.NewClientBuilder().WithObjects(w.Node("a1"), w.Claims[0], w.Volumes[0]).Build()
-		if got, err := isPinned(t.Context(), reader, pods[0]); got != c.want || err != nil {
+		if got, err := IsPinned(t.Context(), reader, pods[0], true); got != c.want || err != nil {
 			t.Errorf("%s: got %t, %v", name, got, err)
 		}
 	}

@@ -62,7 +62,7 @@ func (r *Rollout) Check(ctx context.Context, w *etcdset.Workload) {
 func (r *Rollout) checkReplacement(ctx context.Context, w *etcdset.Workload, state *etcdset.Pod) (err error) {
 	pod := r.PodsByName[state.Name]
 	if !w.HasQuorumWithout(pod.Name) { // Otherwise the others serve, and can give it new data on another node.
-		state.Pinned, err = isPinned(ctx, r.Direct, pod)
+		state.Pinned, err = IsPinned(ctx, r.Direct, pod, true)
 	}
 	tried := w.Refusal != "" || slices.ContainsFunc(w.Pods, func(p etcdset.Pod) bool { return p.Admitted })
 	if err != nil || state.Pinned || tried && !w.NeedsRescue(pod.Name) {

@@ -13,6 +13,25 @@ cases:
 - name: the cluster is not stopped while the verified data is gone
   given: {restore: {status: {phase: Stopping}}, cluster: {status: {lock: null}}, prepare: {exists: false, result: null}}
   want: Stopping Reconciling/Stopping [CreatePrepare]
+- name: a tenant that is paused after the lock keeps its members, and the lock stays
+  given: {restore: {status: {phase: Stopping}}, tenantPaused: true, workload: {stopped: false}}
+  want: Stopping Stalled/TenantPaused []
+- name: deleting that restore ends it
+  given:
+    restore: {metadata: {deletionTimestamp: "2026-01-01T00:00:05Z"}, status: {phase: Stopping}}
+    tenantPaused: true
+    workload: {stopped: false}
+  want: Failed Stalled/Canceled []
+- name: a pause does not interrupt the seeding
+  given: {tenantPaused: true}
+  want: Seeding Reconciling/Seeding [CreateSeed]
+- name: restored members do not start while the tenant is paused
+  given:
+    restore: {status: {phase: Starting, clusterID: a1, phaseStartTime: "2025-12-31T00:00:00Z"}}
+    cluster: {status: {lock: null}}
+    prepare: {exists: false}
+    tenantPaused: true
+  want: Starting Stalled/TenantPaused []
 - name: a silent pod on a node that is down is passed over
   given: {restore: {status: {phase: Stopping}}, members: [{}, {nodeDown: true, pod: {exists: true, overdue: true}}]}
   want: Seeding Reconciling/Seeding []

@@ -41,6 +41,10 @@ cases:
   given: {members: [{}, {}, {corrupt: true}], restore: {spec: {dryRun: false}}}
   want: Stopping Reconciling/Stopping []
   status: '"revision":95,"member":"etcd-1"'
+- name: the most recent member is not passed over for a cordon, and is not stopped
+  given: {members: [{}, {}, {pinned: true, pod: {node: n2}}], restore: {spec: {dryRun: false}}}
+  want: Verifying Stalled/Unschedulable []
+  message: the volume of etcd-2 is local to node n2
 - name: a learner is passed over
   given: {members: [{learner: true, revision: 97}, {revision: 0}, {}], restore: {spec: {dryRun: false}}}
   want: Stopping Reconciling/Stopping []

@@ -18,6 +18,18 @@ cases:
   given: {members: [{nodeDown: true}, {}, {}]}
   want: Stopping Reconciling/Stopping []
   status: '"member":"etcd-1"'
+- name: a local volume on a cordoned node is avoided
+  given: {members: [{pinned: true}, {}, {}]}
+  want: Stopping Reconciling/Stopping []
+  status: '"member":"etcd-1"'
+- name: the members keep running if no volume could be written
+  given: {members: [{nodeDown: true}, {pinned: true, pod: {node: n1}}, {pinned: true}]}
+  want: Verifying Stalled/Unschedulable []
+  message: the volume of etcd-1 is local to node n1
+- name: a dry run says so
+  given: {members: [{pinned: true, pod: {node: n0}}, {pinned: true}, {pinned: true}], restore: {spec: {dryRun: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: the restore would wait, because the volume of etcd-0 is local to node n0
 - name: the agent's refusal is final and keeps its name
   given: {prepare: {finished: true, result: null, refusal: {reason: MissingDelta, message: 5 to 9 are missing}}}
   want: Failed Stalled/MissingDelta []

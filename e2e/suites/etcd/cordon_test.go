@@ -1,0 +1,48 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
+)
+
+// No pod can write a volume that is local to a cordoned node. The test is not parallel, because it cordons nodes.
+func TestRestoreBesideACordon(t *testing.T) {
+	s := scenario.NewOwn(t)
+	three, one := newStandalone(s, "three", 3), newStandalone(s, "one", 1)
+	cordon := func(e etcd) (uncordon func()) {
+		node := e.pod(0).Spec.NodeName
+		uncordon = func() { _, _ = s.TryKubectl(context.WithoutCancel(t.Context()), "uncordon", node) }
+		t.Cleanup(uncordon)
+		s.Kubectl("cordon", node)
+		return uncordon
+	}
+	empty := func(e etcd, members int) string {
+		return fmt.Sprintf("empty: true\n  replaceClusterID: %q", e.awaitHealthy(members).Identity.ClusterID)
+	}
+
+	uncordon, member := cordon(one), one.pod(0).UID
+	writer := etcdwriter.Start(t.Context(), one.connect(1))
+	one.startRestore("waits", empty(one, 1))
+	mustContain(t, "the remedy", awaitStalled(s, "etcdrestore/waits", v1alpha1.UnschedulableReason), "uncordon")
+	if pod := one.pod(0); pod == nil || pod.UID != member {
+		t.Fatal("the only member was stopped for a restore that cannot run")
+	}
+	one.awaitWrites(writer, 20)
+	writer.Stop()
+	uncordon()
+	one.awaitRestored("waits")
+	one.awaitHealthy(1)
+
+	uncordon = cordon(three)
+	three.startRestore("other", empty(three, 3))
+	if status := three.awaitRestored("other"); status.Member == three.podName(0) {
+		t.Errorf("the restore has written to %s, on the cordoned node", status.Member)
+	}
+	uncordon()
+	three.awaitHealthy(3)
+}
