@@ -110,9 +110,7 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 	p.Empty, p.OOMKilled = RefusedEmptyStart(exit.Message), exit.Reason == "OOMKilled"
 	p.Failing = status.RestartCount >= 2 && !p.Running
 	p.Problem = fmt.Sprintf("%s (exit code %d)", exit.Reason, exit.ExitCode)
-	if p.Empty { // etcd's own message is about an invalid flag.
-		p.Problem += ": its volume has no data"
-	} else if line := ErrorLine(exit.Message); line != "" && !p.OOMKilled {
+	if line := ErrorLine(exit.Message); line != "" && !p.OOMKilled {
 		p.Problem += ": " + line
 	}
 }
@@ -126,6 +124,9 @@ var (
 
 // ErrorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
 func ErrorLine(message string) string {
+	if RefusedEmptyStart(message) { // etcd's own message is about an invalid flag.
+		return "its volume has no data"
+	}
 	if line := panicLine.FindString(message); line != "" {
 		return agentpod.Truncate(line)
 	}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -101,4 +102,24 @@ func TestOnlyAChangeStartsARollout(t *testing.T) {
 	want(metav1.ConditionTrue, "RollingOut")
 	w.setReady(Scheduler, true)
 	want(metav1.ConditionFalse, "Done")
+}
+
+func TestMessagesNameTheCauseOfAnOutage(t *testing.T) {
+	w := inspectedWorld()
+	want := func(conditionType, message string) {
+		t.Helper()
+		if c := tenant.FindCondition(DecideTenant(w.o, w.c).Status.Conditions, conditionType); c.Message != message {
+			t.Errorf("got %+v, want %q", c, message)
+		}
+	}
+	for i := range w.o.Pods {
+		w.o.Pods[i].Ready = w.o.Pods[i].Component != Etcd
+	}
+	w.setReady(APIServer, false)
+	want(v1alpha1.RollingOutCondition, "no change is pending; waiting for the pods of etcd, kube-apiserver to be ready")
+
+	w = inspectedWorld()
+	w.o.Pods = slices.DeleteFunc(w.o.Pods, func(p Pod) bool { return p.Component == APIServer })
+	w.o.Deployments[APIServer], w.o.Function = Deployment{Current: true, Hash: w.o.Deployments[APIServer].Hash}, Function{}
+	want(v1alpha1.AvailableCondition, "kube-apiserver is scaled to 0")
 }

@@ -141,9 +141,11 @@ func (s State) NotReady(component string) string {
 		why = append(why, component+" cannot create a pod: "+f.Message)
 	}
 	slices.Sort(why)
-	switch {
+	switch d, deployed := s.Deployments[component]; {
 	case len(why) > 0:
 		return strings.Join(why, "; ")
+	case deployed && d.Replicas == 0:
+		return component + " is scaled to 0"
 	case pods == 0:
 		return component + " has no pod yet"
 	}

@@ -259,16 +259,21 @@ func (s State) RollingOut(etcds []datastore.Etcd, pending map[string]bool) metav
 		d := s.Deployments[component]
 		add(component, IsRolled(d), !d.Current || d.Total > min(d.Updated, d.Replicas))
 	}
-	names := strings.Join(unsettled, ", ")
 	switch {
 	case len(unsettled) == 0:
 		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, tenant.RolloutDoneReason, "all pods are up to date")
 	case !changing:
+		for _, e := range etcds { // An etcd without quorum is the likely cause.
+			if s.ReadyPods(e.Name()) < e.Quorum() && !slices.Contains(unsettled, e.Name()) {
+				unsettled = slices.Insert(unsettled, 0, e.Name())
+			}
+		}
 		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, tenant.PodsNotReadyReason,
-			"no change is pending; waiting for the pods of "+names+" to be ready"+s.pendingCrashLoop(unsettled))
+			"no change is pending; waiting for the pods of "+strings.Join(unsettled, ", ")+" to be ready"+s.pendingCrashLoop(unsettled))
 	}
 	wait := s.etcdWait(func(p podstate.Pod) bool { return p.Hash != s.DeployedHash(p.Component) })
-	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+names+wait+s.pendingCrashLoop(unsettled))
+	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut",
+		"rolling out "+strings.Join(unsettled, ", ")+wait+s.pendingCrashLoop(unsettled))
 }
 
 // etcdWait returns a message suffix with the reason why outdated etcd members cannot be restarted yet, or "".

@@ -37,6 +37,10 @@ containerStatuses:
 		"restarting after Error (exit code 255): exec kube-apiserver: operation not permitted": `
 containerStatuses:
 - {name: etcd, state: {terminated: {reason: Error, exitCode: 255, message: "exec kube-apiserver: operation not permitted"}}}`,
+		"restarting after Error (exit code 1): its volume has no data": `
+containerStatuses:
+- name: etcd
+  state: {terminated: {reason: Error, exitCode: 1, message: 'error setting up initial cluster: URL scheme must be http, https'}}`,
 		"restarting after OOMKilled (exit code 137)": `
 containerStatuses: [{name: etcd, state: {terminated: {reason: OOMKilled, exitCode: 137, message: an unrelated error}}}]`,
 		"running, but its probes do not pass yet": `
