@@ -61,7 +61,9 @@ func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key c
 	case isPaused(t.Tenant):
 		t.frozenBy = "the tenant is paused"
 	case !current || !t.Spec.Fits(t.Deployed):
-		t.frozenBy = "the TenantCluster has not passed on its current settings"
+		t.frozenBy = "the TenantCluster has not passed on its current settings (see its status)"
+		// They normally arrive within a second, which is not worth a status write.
+		t.upToDate = t.upToDate || apimeta.IsStatusConditionTrue(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
 	default:
 		return t, nil
 	}

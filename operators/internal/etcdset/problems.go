@@ -71,9 +71,13 @@ func (w Workload) rollbackProblem(h History) Problem {
 		return Problem{}
 	}
 	ready := w.count(func(p Pod) bool { return p.staysReady() && p.Hash != h.Rejected.Hash })
+	var refusal string
+	if w.Refusal != "" {
+		refusal = ", but admission rejects a new pod: " + w.Refusal
+	}
 	return Problem{v1alpha1.EtcdRolledBackReason, fmt.Sprintf("the new settings were rolled back, because a member did not start: %s; "+
-		"%d of %d pods are ready with the previous ones; correct %s, or set the annotation reconcile.fluxcd.io/requestedAt to retry",
-		h.Rejected.Message, ready, w.Replicas(), w.Spec.Field)}
+		"%d of %d pods are ready with the previous ones%s; correct %s, or set the annotation reconcile.fluxcd.io/requestedAt to retry",
+		h.Rejected.Message, ready, w.Replicas(), refusal, w.Spec.Field)}
 }
 
 // resumeProblem holds back a new template until the members of a recreated StatefulSet have started.

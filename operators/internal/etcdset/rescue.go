@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 )
 
-// rejectionReasons say why the last Spec was not applied. They hold until another one is tried.
+// rejectionReasons say why the last Spec was not applied. They hold until another one is tried, or a worse fault occurs.
 var rejectionReasons = []string{
 	v1alpha1.EtcdRolledBackReason, v1alpha1.PreflightFailedReason, v1alpha1.PreflightRefusedReason, v1alpha1.ObjectRefusedReason,
 }
@@ -23,16 +23,12 @@ func (w Workload) FrozenCondition(cause string, upToDate bool) *metav1.Condition
 	if stored == nil || stored.Reason == DeletedReason || w.Spec.Delete { // Missing pods and volumes are no fault.
 		return nil
 	}
-	problem := w.dataProblem()
-	if !slices.Contains(rejectionReasons, stored.Reason) {
-		problem = cmp.Or(problem, w.admissionProblem(w.Deployed.Hash), w.frozenProblem(cause, upToDate || stored.Status == metav1.ConditionTrue))
-	} else if problem.Reason == "" {
+	fault := cmp.Or(w.dataProblem(), w.admissionProblem(w.Deployed.Hash))
+	next := cmp.Or(fault, w.frozenProblem(cause, upToDate)).Condition()
+	if fault.Reason == "" && slices.Contains(rejectionReasons, stored.Reason) || next.Reason == stored.Reason && next.Message == stored.Message {
 		return nil
 	}
-	if problem.Reason == "" && stored.Status == metav1.ConditionTrue {
-		return nil
-	}
-	return new(problem.Condition())
+	return &next
 }
 
 // frozenProblem says what waits.

@@ -31,16 +31,23 @@ func TestConditionFollowsThePodsWhileNoSpecIsApplied(t *testing.T) {
 		"rescue that admission rejects": {
 			change: func(w *Workload) { crash(w); w.Refusal = "exceeded quota" }, reason: ReplacementRefusedReason, text: "quota",
 		},
-		"rejected pod":                      {change: func(w *Workload) { w.Pods, w.Refusal = nil, "exceeded quota" }, reason: v1alpha1.FailedCreateReason},
-		"data that came back":               {stored: v1alpha1.DataLostReason, change: func(*Workload) {}, reason: UpToDateReason},
-		"settings that wait":                {stored: v1alpha1.DataLostReason, outdated: true, change: func(*Workload) {}, reason: ProgressingReason},
-		"settings that are about to arrive": {outdated: true, change: func(*Workload) {}},
-		"no StatefulSet":                    {change: func(w *Workload) { w.Pods, w.Deployed = nil, Deployed{} }, reason: ProgressingReason},
-		"rolled back":                       {stored: v1alpha1.EtcdRolledBackReason, change: crash, restart: "etcd-0"},
-		"rolled back, then lost":            {stored: v1alpha1.EtcdRolledBackReason, change: loseData, reason: v1alpha1.DataLostReason},
-		"being deleted":                     {stored: ProgressingReason, change: func(w *Workload) { loseData(w); w.Spec.Delete = true }},
-		"deleted":                           {stored: DeletedReason, change: loseData},
-		"hibernated":                        {change: func(w *Workload) { w.Pods, w.Spec.Stop, w.Cluster.Status.Hibernated = nil, true, true }},
+		"rejected pod":        {change: func(w *Workload) { w.Pods, w.Refusal = nil, "exceeded quota" }, reason: v1alpha1.FailedCreateReason},
+		"data that came back": {stored: v1alpha1.DataLostReason, change: func(*Workload) {}, reason: UpToDateReason},
+		"settings that wait":  {stored: v1alpha1.DataLostReason, outdated: true, change: func(*Workload) {}, reason: ProgressingReason},
+		"new settings":        {outdated: true, change: func(*Workload) {}, reason: ProgressingReason, text: "no settings are applied"},
+		"already reported": {outdated: true, change: func(w *Workload) {
+			w.Cluster.Status.Conditions[0] = Problem{ProgressingReason, "no settings are applied while it is paused"}.Condition()
+		}},
+		"rolled back, then a rejected pod": {
+			stored: v1alpha1.EtcdRolledBackReason, change: func(w *Workload) { w.Pods, w.Refusal = nil, "exceeded quota" },
+			reason: v1alpha1.FailedCreateReason,
+		},
+		"no StatefulSet":         {change: func(w *Workload) { w.Pods, w.Deployed = nil, Deployed{} }, reason: ProgressingReason},
+		"rolled back":            {stored: v1alpha1.EtcdRolledBackReason, change: crash, restart: "etcd-0"},
+		"rolled back, then lost": {stored: v1alpha1.EtcdRolledBackReason, change: loseData, reason: v1alpha1.DataLostReason},
+		"being deleted":          {stored: ProgressingReason, change: func(w *Workload) { loseData(w); w.Spec.Delete = true }},
+		"deleted":                {stored: DeletedReason, change: loseData},
+		"hibernated":             {change: func(w *Workload) { w.Pods, w.Spec.Stop, w.Cluster.Status.Hibernated = nil, true, true }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ec := &v1alpha1.EtcdCluster{}

@@ -1,6 +1,7 @@
 package etcdset
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -71,6 +72,20 @@ func TestRejectionOutlastsAWithheldTemplate(t *testing.T) {
 		if hash := ReadDeployed(p.StatefulSet).Hash; hash != "old" || p.Problem.Reason != v1alpha1.EtcdRolledBackReason {
 			t.Errorf("%s: got template %s and %+v, want the rollback to last", name, hash, p.Problem)
 		}
+	}
+}
+
+func TestRollbackDoesNotHideARejectedPod(t *testing.T) {
+	good, bad := template("old"), template("new")
+	p := Decide(Workload{
+		Spec: Spec{Meta: metav1.ObjectMeta{Name: "etcd"}, Members: 1, Template: &bad}, Cluster: &v1alpha1.EtcdCluster{}, Refusal: "exceeded quota",
+		Deployed: Deployed{
+			Spec: &appsv1.StatefulSetSpec{Template: good, Replicas: new(int32(1))}, Hash: "old",
+			History: History{Good: &good, Rejected: &Rejection{Hash: "new"}},
+		},
+	})
+	if p.Problem.Reason != v1alpha1.EtcdRolledBackReason || !strings.Contains(p.Problem.Message, "exceeded quota") {
+		t.Errorf("got %+v, want a rollback that names the quota", p.Problem)
 	}
 }
 
