@@ -14,7 +14,7 @@ import (
 func shardRules() []shard.CacheRule {
 	// The default shard caches every ClusterScaler, because it runs the NodeGroup controller, which reads them all.
 	rules := []shard.CacheRule{{Kind: &v1alpha1.ClusterScaler{}, ExceptDefault: true}}
-	for _, kind := range tenantcluster.Watched() {
+	for kind := range tenantcluster.Cached() {
 		if _, isNamespace := kind.(*corev1.Namespace); !isNamespace {
 			rules = append(rules, shard.CacheRule{Kind: kind})
 		}

@@ -102,7 +102,7 @@ func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, ca
 		return false
 	}
 	o, err := s.observe(ctx)
-	if err != nil || s.hasWorkload() && !s.revalidateClaims(ctx) {
+	if err != nil || s.hasWorkload() && !s.hasSameClaims(ctx) {
 		return false
 	}
 	if s.hasWorkload() {
@@ -136,7 +136,7 @@ func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	if !s.hasWorkload() {
 		return s.probeAndDecide(ctx, o), nil
 	}
-	if s.hasSamePods(ctx) {
+	if s.hasSamePods(ctx) && s.hasSameClaims(ctx) {
 		o.Workload = s.state.workload
 		if p := s.probeAndDecide(ctx, o); p.AtRest {
 			return p, nil
@@ -149,7 +149,7 @@ func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	s.recoverLoss(&o.Cluster.Status)
 	p := s.probeAndDecide(ctx, o)
 	if p.AtRest && !slices.ContainsFunc(s.claims, hasSavedLoss) {
-		s.state.workload, s.state.workloadRead, s.state.claimsRead = o.Workload, o.Now, o.Now
+		s.state.workload, s.state.workloadRead = o.Workload, o.Now
 	}
 	return p, nil
 }

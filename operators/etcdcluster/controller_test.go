@@ -33,7 +33,7 @@ func TestController(t *testing.T) {
 	shared := startController(t)
 	for name, test := range map[string]func(*fixture){
 		"members": testMembers, "tenant": testTenant, "imported": testImported, "volumes": testVolumes,
-		"inconsistency": testInconsistency, "late": testLateMember, "absent": testAbsentMember,
+		"inconsistency": testInconsistency, "late": testLateMember, "absent": testAbsentMember, "unlabeled": testUnlabeledClaim,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -85,6 +85,17 @@ func (w *workload) checkKeys(ordinal int, want int64) {
 		}
 		return err
 	})
+}
+
+// A claim that a user has created for a retained volume has no labels, so no watch reports it.
+func testUnlabeledClaim(f *fixture) {
+	w := f.startManaged(1)
+	claim := &corev1.PersistentVolumeClaim{ObjectMeta: w.meta(w.names.ClaimName(0))}
+	f.sync = nil
+	f.patch(claim, `{"metadata":{"labels":null}}`)
+	time.Sleep(2 * time.Second) // Lets the reconcile for that event pass.
+	f.must(f.client.Delete(f.t.Context(), claim))
+	f.awaitReason(v1alpha1.StalledCondition, v1alpha1.VolumeDeletedReason, "a-0")
 }
 
 func testMembers(f *fixture) {

@@ -50,7 +50,17 @@ var lifeCycle = []struct {
 		s.awaitServing(1)
 		s.awaitSavedLoss(false)
 	}},
-	{name: "grow", start: func(s *subject) { s.configure(`{"members": 3}`) }, want: func(s *subject) { s.awaitServing(3) }},
+	{name: "deleted claim", start: deleteClaim, want: func(s *subject) {
+		s.awaitReason(v1alpha1.StalledCondition, v1alpha1.VolumeDeletedReason, "to 3 now")
+		s.awaitCondition(s.owner, v1alpha1.StalledCondition, v1alpha1.VolumeDeletedReason)
+	}},
+	{name: "grow", start: func(s *subject) { s.configure(`{"members": 3}`) }, want: func(s *subject) {
+		s.await("the removal of the first member", func(ec *v1alpha1.EtcdCluster) bool {
+			return ec.Status.Members[0].ID != s.before.Members[0].ID
+		})
+		s.patch(s.claim(0), `{"metadata": {"finalizers": null}}`)
+		s.awaitServing(3)
+	}},
 	{name: "bad flag", start: func(s *subject) {
 		s.kubelet.TakeStarted(s.names.Namespace)
 		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "many"}]}`)
@@ -84,6 +94,14 @@ var lifeCycle = []struct {
 		wantResized(s)
 		s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.UpToDateReason, "")
 	}},
+	{name: "edit while paused", tenantOnly: true, start: func(s *subject) {
+		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "512"}]}`)
+	}, want: func(s *subject) {
+		s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.ProgressingReason, "no settings are applied while the tenant is paused")
+	}},
+	{name: "undo the edit", tenantOnly: true, start: func(s *subject) {
+		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}`)
+	}, want: func(s *subject) { s.awaitReason(v1alpha1.WorkloadReadyCondition, etcdset.UpToDateReason, "") }},
 	{name: "restore while paused", tenantOnly: true, start: func(s *subject) {
 		s.startRestore("paused", fmt.Sprintf(`"empty": true, "replaceClusterID": %q`, s.before.Identity.ClusterID))
 	}, want: func(s *subject) {
@@ -186,6 +204,15 @@ func wantRolledOut(s *subject) {
 		})
 	}
 	s.awaitServing(3)
+}
+
+// deleteClaim deletes the first claim once the controller remembers it, so that only a watch can report that in time.
+func deleteClaim(s *subject) {
+	// Kubernetes protects only the claims of scheduled pods, and these pods have no node.
+	s.patch(s.claim(0), `{"metadata": {"finalizers": ["metapilot.io/test"]}}`)
+	s.patch(s.cluster(), `{"metadata": {"annotations": {"reconcile.fluxcd.io/requestedAt": "claims"}}}`)
+	s.awaitRest("a reconcile", func(now v1alpha1.EtcdClusterStatus) bool { return now.LastHandledReconcileAt == "claims" })
+	s.must(s.client.Delete(s.t.Context(), s.claim(0)))
 }
 
 func requestResize(s *subject) {

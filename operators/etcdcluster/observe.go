@@ -83,7 +83,7 @@ func (s *session) describeTarget(o *plan.Observed) {
 	}
 }
 
-// objectReader returns the reader for the cluster's pods and Secrets. Users' Secrets are in no cache.
+// objectReader returns the reader for the cluster's pods, claims and Secrets. Users' Secrets are in no cache.
 func (s *session) objectReader() client.Reader {
 	switch {
 	case s.target.Imported:

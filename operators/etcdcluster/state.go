@@ -7,6 +7,7 @@ import (
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -14,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 )
 
-// workloadMaxAge is how long the claims, nodes and ConfigMaps of a healthy, idle cluster are reused without a read.
+// workloadMaxAge is how long the nodes and ConfigMaps of a healthy, idle cluster are reused without a read.
 const workloadMaxAge = 5 * time.Minute
 
 // state is what the process remembers of a cluster to save requests. Nothing depends on it for safety. Only the cluster's
@@ -31,8 +32,6 @@ type state struct {
 	workload plan.Workload
 	// workloadRead is when the workload was read, and zero unless the cluster was healthy and idle then.
 	workloadRead time.Time
-	// claimsRead is when the PersistentVolumeClaims were last read and found unchanged.
-	claimsRead time.Time
 }
 
 func (r *Reconciler) stateOf(ec *v1alpha1.EtcdCluster) *state {
@@ -81,24 +80,20 @@ func (s *session) hasSamePods(ctx context.Context) bool {
 	return true
 }
 
-// revalidateClaims rereads the PVCs when due, as no watch reports a lost volume. False means that the cache is invalid.
-func (s *session) revalidateClaims(ctx context.Context) bool {
-	if s.state.workloadRead.IsZero() {
-		return false
-	}
-	if s.Clock.Since(s.state.claimsRead) <= workloadMaxAge {
-		return true
-	}
+// hasSameClaims reports whether a workload is remembered, and its claims are unchanged.
+func (s *session) hasSameClaims(ctx context.Context) bool {
 	for i, slot := range s.state.workload.Slots {
-		if slot.Claim == nil {
-			continue
+		key, claim := s.key(s.target.ClaimName(int32(i))), &corev1.PersistentVolumeClaim{}
+		err := s.objectReader().Get(ctx, key, claim, client.UnsafeDisableDeepCopy)
+		if apierrors.IsNotFound(err) {
+			if slot.Claim == nil {
+				continue
+			}
+			err = s.Direct.Get(ctx, key, claim) // A claim that a user has created may lack the cache's label.
 		}
-		claim := &corev1.PersistentVolumeClaim{}
-		if err := s.Direct.Get(ctx, s.key(s.target.ClaimName(int32(i))), claim); err != nil || *claimOf(claim) != *slot.Claim {
-			s.state.workloadRead = time.Time{}
+		if err != nil || slot.Claim == nil || *claimOf(claim) != *slot.Claim {
 			return false
 		}
 	}
-	s.state.claimsRead = s.Clock.Now()
-	return true
+	return !s.state.workloadRead.IsZero()
 }

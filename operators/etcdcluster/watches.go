@@ -27,9 +27,10 @@ const clusterIndex = "etcdcluster.clusterRef"
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdcluster").
 		For(&v1alpha1.EtcdCluster{}, watches.OnChange(clusterInputs)).
-		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), watches.OnChange(tenantInputs)).
-		Watches(&corev1.Pod{}, etcdcache.EnqueueTenantCluster()).
-		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster()))
+		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), watches.OnChange(tenantInputs))
+	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.PersistentVolumeClaim{}} {
+		b = b.Watches(kind, etcdcache.EnqueueTenantCluster()).WatchesRawSource(r.Cache.Source(kind, etcdcache.EnqueueCluster()))
+	}
 	for _, kind := range []client.Object{&v1alpha1.EtcdBackup{}, &v1alpha1.EtcdInspection{}} {
 		index := func(o client.Object) []string { return []string{featureOf(o).cluster} }
 		if err := m.GetFieldIndexer().IndexField(context.Background(), kind, clusterIndex, index); err != nil {
