@@ -43,6 +43,8 @@ linters:
         # Ending a process fails only when it has ended.
         - (*os.Process).Kill
         - (*os.Process).Signal
+        # Like os.RemoveAll, it is deferred to clean up.
+        - github.com/metapilot/metapilot/etcdagent/internal/writeback.RemoveAll
     exhaustive:
       default-signifies-exhaustive: true
     forbidigo:

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -87,8 +88,8 @@ func (s *session) replayChain(ctx context.Context, revision int64) (restore.Resu
 	// The directory's name is fixed, so that the leftovers of a killed agent are removed.
 	owner := sha256.Sum256([]byte(s.options.Owner))
 	dir := filepath.Join(cmp.Or(s.options.ScratchDir, os.TempDir()), fmt.Sprintf("etcd-compare-%x", owner[:8]))
-	defer os.RemoveAll(dir)
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
+	defer writeback.RemoveAll(dir)
+	if err := errors.Join(writeback.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return restore.Result{}, err
 	}
 	request := restore.Request{Revision: revision, Owner: s.options.Owner, KeepHistory: true}

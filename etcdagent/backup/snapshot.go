@@ -51,7 +51,7 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	if err != nil {
 		return err
 	}
-	defer file.Close()
+	defer writeback.Release(file)
 	manifest, err := s.receiveSnapshot(ctx, file)
 	if err != nil {
 		return err
@@ -73,6 +73,7 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	if err := s.upload(ctx, file, &manifest); err != nil {
 		return err
 	}
+	writeback.Release(file) // The agent may be stopped as soon as it reports the snapshot.
 	s.log.Info("stored a snapshot", "id", manifest.ID, "revision", manifest.Revision, "bytes", manifest.SizeBytes)
 	s.digestLog.rebase(manifest, keys)
 	s.locked(func() { s.status.History = withSnapshot(*s.status.History, manifest) })

@@ -34,7 +34,7 @@ func (a *agent) dropSeed() {
 	a.seed = agentapi.Result{}
 	a.mu.Unlock()
 	if a.Seed {
-		_, _ = os.Remove(a.seedPath()), os.Remove(a.snapshotPath()) // They may not exist.
+		_, _ = writeback.RemoveAll(a.seedPath()), writeback.RemoveAll(a.snapshotPath()) // Leftovers only take space.
 	}
 }
 
@@ -58,7 +58,7 @@ func (a *agent) offerSeed(ctx context.Context, unreachable error) error {
 }
 
 func (a *agent) buildSeed(ctx context.Context) (agentapi.Result, error) {
-	defer os.Remove(a.snapshotPath())
+	defer writeback.RemoveAll(a.snapshotPath())
 	s := state{Prefix: a.Prefix, Exact: a.Prefix == "" && !a.FromV2}
 	e := database.Extraction{Keep: scope(a.Prefix).Contains, Key: stateKey(a.ID)}
 	if a.FromV2 {
@@ -93,7 +93,7 @@ func (a *agent) writeSeed(ctx context.Context, e database.Extraction, exact bool
 	if err := database.Extract(ctx, a.seedPath(), e); err != nil || exact {
 		return err
 	}
-	if err := os.RemoveAll(a.snapshotPath()); err != nil { // The compaction needs its space.
+	if err := writeback.RemoveAll(a.snapshotPath()); err != nil { // The compaction needs its space.
 		return err
 	}
 	summary, err := database.Summarize(a.seedPath(), nil)

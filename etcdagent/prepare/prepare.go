@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -44,7 +45,7 @@ func Run(ctx context.Context, o Options, log *slog.Logger) (restore.Result, erro
 	}
 	// A fixed name, so that a restarted container reuses the space.
 	p := &preparer{options: o, log: log, path: filepath.Join(o.ScratchDir, "restored.db")}
-	defer os.Remove(p.path)
+	defer writeback.RemoveAll(p.path)
 	if o.AwaitUpload {
 		p.upload = newUpload(o.ScratchDir)
 	}
@@ -85,7 +86,7 @@ func (p *preparer) restore(ctx context.Context, backup *restore.Backup, request 
 	bundle, result, err := backup.Bundle(ctx, request)
 	if p.upload != nil {
 		bundle = p.upload.bundle
-		defer os.RemoveAll(p.upload.dir)
+		defer writeback.RemoveAll(p.upload.dir)
 	}
 	switch {
 	case err != nil:

@@ -225,7 +225,7 @@ func (b *Backup) Verify(ctx context.Context, request Request, scratchDir string)
 	if err != nil {
 		return Result{}, err
 	}
-	defer os.RemoveAll(dir)
+	defer writeback.RemoveAll(dir)
 	result, err := b.Restore(ctx, request, filepath.Join(dir, "db"))
 	if err != nil {
 		return Result{}, err

@@ -26,7 +26,7 @@ func dryRunSurvivor(ctx context.Context, v volume, scratchDir string) (Result, e
 	if err != nil {
 		return Result{}, err
 	}
-	defer os.RemoveAll(dir)
+	defer writeback.RemoveAll(dir)
 	result, err := rebuildDatabase(ctx, v.data, filepath.Join(dir, "db"))
 	return result, blob.ClassifyNoSpace(err)
 }

@@ -7,14 +7,16 @@ import (
 	"os"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 )
 
 // Compact replaces the file with one that has only the current keys, and is marked as compacted. It returns the new
 // size, and needs that much space beside the old file. The file must not have changed since it was summarized.
 func Compact(ctx context.Context, path string, summary Summary) (size int64, err error) {
 	compacted := path + ".compacted"
-	defer os.Remove(compacted)
-	if err := os.RemoveAll(compacted); err != nil {
+	defer writeback.RemoveAll(compacted)
+	if err := writeback.RemoveAll(compacted); err != nil {
 		return 0, err
 	}
 	db, err := open(compacted, false)
@@ -32,7 +34,7 @@ func Compact(ctx context.Context, path string, summary Summary) (size int64, err
 		return 0, err
 	}
 	// ext4 writes a file to disk at once if a rename replaces another, which would delay every sync on that disk.
-	if err := os.Remove(path); err != nil {
+	if err := writeback.RemoveAll(path); err != nil {
 		return 0, err
 	}
 	return size, os.Rename(compacted, path)

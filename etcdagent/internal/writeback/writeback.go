@@ -1,4 +1,4 @@
-// Package writeback sends a large file to the disk in small steps while it is written.
+// Package writeback sends a large file to the disk in small steps while it is written, and frees it in steps too.
 //
 // Left alone, the kernel collects dirty pages until the pod reaches its memory limit, and then queues them all at once.
 // The fsync of every etcd on the same disk waits behind that queue. Nothing here makes a file durable.
