@@ -24,7 +24,7 @@ func Release(file *os.File) {
 		return
 	}
 	for size := info.Size() - releaseBytes; size >= cachedBytes && file.Truncate(size) == nil; size -= releaseBytes {
-		time.Sleep(releasePause)
+		time.Sleep(releasePause) //nolint:forbidigo // The pause is the purpose, also during a shutdown.
 	}
 }
 

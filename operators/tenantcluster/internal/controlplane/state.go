@@ -263,17 +263,23 @@ func (s State) RollingOut(etcds []datastore.Etcd, pending map[string]bool) metav
 	case len(unsettled) == 0:
 		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, tenant.RolloutDoneReason, "all pods are up to date")
 	case !changing:
-		for _, e := range etcds { // An etcd without quorum is the likely cause.
-			if s.ReadyPods(e.Name()) < e.Quorum() && !slices.Contains(unsettled, e.Name()) {
-				unsettled = slices.Insert(unsettled, 0, e.Name())
-			}
-		}
+		unsettled = s.withFailedEtcds(etcds, unsettled)
 		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, tenant.PodsNotReadyReason,
 			"no change is pending; waiting for the pods of "+strings.Join(unsettled, ", ")+" to be ready"+s.pendingCrashLoop(unsettled))
 	}
 	wait := s.etcdWait(func(p podstate.Pod) bool { return p.Hash != s.DeployedHash(p.Component) })
 	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut",
 		"rolling out "+strings.Join(unsettled, ", ")+wait+s.pendingCrashLoop(unsettled))
+}
+
+// withFailedEtcds puts the etcds without quorum before the components, because they are the likely cause.
+func (s State) withFailedEtcds(etcds []datastore.Etcd, components []string) []string {
+	for _, e := range etcds {
+		if s.ReadyPods(e.Name()) < e.Quorum() && !slices.Contains(components, e.Name()) {
+			components = slices.Insert(components, 0, e.Name())
+		}
+	}
+	return components
 }
 
 // etcdWait returns a message suffix with the reason why outdated etcd members cannot be restarted yet, or "".
