@@ -218,19 +218,32 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	} else if claim != nil {
 		m.ClaimStuck = s.Now.Sub(claim.DeletionTimestamp.Time) > 2*time.Minute
 	}
-	return r.observeNode(ctx, m, s.pods[i])
+	return r.observeNode(ctx, s, i)
 }
 
-func (r *Reconciler) observeNode(ctx context.Context, m *plan.Member, pod *corev1.Pod) error {
-	if m.Pod.Node == "" {
-		return nil
+func (r *Reconciler) observeNode(ctx context.Context, s *state, i int32) (err error) {
+	m, pod := &s.Members[i], cmp.Or(s.pods[i], s.lastPod(i))
+	m.Node = pod.Spec.NodeName
+	if m.Pod.Node != "" {
+		var node *corev1.Node
+		node, err = agentrun.Find[corev1.Node](ctx, r.Direct, client.ObjectKey{Name: m.Pod.Node})
+		m.NodeDown = node == nil || !nodefit.IsReady(node)
 	}
-	node, err := agentrun.Find[corev1.Node](ctx, r.Direct, client.ObjectKey{Name: m.Pod.Node})
-	m.NodeDown = node == nil || !nodefit.IsReady(node)
 	if !m.NodeDown && m.HasClaim {
 		m.Pinned, err = member.IsPinned(ctx, r.Direct, pod, false)
 	}
 	return err
+}
+
+// lastPod stands for the pod of a stopped member, on the node that the EtcdCluster remembers.
+func (s *state) lastPod(i int32) *corev1.Pod {
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: s.Names.PodName(i)}}
+	for _, m := range s.Cluster.Status.Members {
+		if m.Name == pod.Name && s.workload != nil {
+			pod.Spec.NodeName, pod.Spec.Tolerations = m.Node, s.workload.Spec.Template.Spec.Tolerations
+		}
+	}
+	return pod
 }
 
 func foundDamage(status corev1.ContainerStatus) bool {

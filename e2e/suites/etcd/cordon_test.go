@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
@@ -37,6 +39,16 @@ func TestRestoreBesideACordon(t *testing.T) {
 	uncordon()
 	one.awaitRestored("waits")
 	one.awaitHealthy(1)
+
+	// The finalizer holds the restore in Stopping until the node is cordoned.
+	one.patch("pod/one-0", `{"metadata": {"finalizers": ["metapilot.io/test"]}}`)
+	one.startRestore("late", empty(one, 1))
+	await(s, "pod/one-0", "terminates", func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil })
+	uncordon = cordon(one)
+	one.patch("pod/one-0", `{"metadata": {"finalizers": null}}`)
+	one.awaitRestored("late")
+	one.awaitHealthy(1)
+	uncordon()
 
 	uncordon = cordon(three)
 	three.startRestore("other", empty(three, 3))

@@ -77,13 +77,24 @@ func (e etcd) deletePods(pods ...string) {
 	e.Kubectl(append([]string{"--namespace", e.home, "delete", "pods", "--grace-period=1", "--ignore-not-found"}, pods...)...)
 }
 
-// deleteVolumes deletes the claims and the pods of members.
+// deleteVolumes deletes the claims and the pods of members. It stops their processes first, because the operator would
+// otherwise begin to replace a healthy member as soon as its claim is deleted.
 func (e etcd) deleteVolumes(ordinals ...int) {
 	e.Helper()
+	var pids []int
+	var pods []string
+	claims := []string{"--namespace", e.home, "delete", "pvc", "--wait=false"}
 	for _, ordinal := range ordinals {
-		e.Kubectl("--namespace", e.home, "delete", "pvc", "data-"+e.podName(ordinal), "--wait=false")
+		pids, pods, claims = append(pids, e.pid(ordinal)), append(pods, e.podName(ordinal)), append(claims, "data-"+e.podName(ordinal))
 	}
-	e.killMembers(ordinals...)
+	for _, pid := range pids {
+		e.signal(pid, syscall.SIGSTOP)
+	}
+	e.Kubectl(claims...)
+	for _, pid := range pids {
+		e.signal(pid, syscall.SIGKILL)
+	}
+	e.deletePods(pods...)
 }
 
 // damageVolume changes a member's files while it is stopped. The container then restarts in the same pod.

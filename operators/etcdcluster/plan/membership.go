@@ -7,6 +7,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
@@ -193,6 +195,9 @@ func (c *cluster) lastCopyAtRisk() step {
 	remedy := fmt.Sprintf("raise %s to 3 now, so that the data is copied", c.specField("members"))
 	if c.Desired > 1 {
 		remedy = "keep the pod until a second member has joined, which MembersHealthy reports"
+	}
+	if c.Tenant != nil && apimeta.IsStatusConditionTrue(c.Tenant.Status.Conditions, v1alpha1.PausedCondition) {
+		remedy = "resume the tenant, because it gets no new member while it is paused, and " + remedy
 	}
 	return stall(v1alpha1.VolumeDeletedReason, fmt.Sprintf(
 		"the volume of %s is being deleted, and its data will be lost when the pod ends; %s", voters[0].name, remedy))

@@ -126,3 +126,16 @@ func TestRecreatedClusterNamesWhyItsMembersDoNotServe(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedVolumeOfAPausedTenantAsksToResumeIt(t *testing.T) {
+	w := newWorld(1)
+	w.run(5 * time.Second)
+	w.slots[0].claim.Terminating = true
+	o := w.observe()
+	o.Tenant = &v1alpha1.TenantCluster{}
+	o.Tenant.Status.Conditions = []metav1.Condition{{Type: v1alpha1.PausedCondition, Status: metav1.ConditionTrue}}
+	got := apimeta.FindStatusCondition(plan.Decide(o).Conditions, v1alpha1.StalledCondition)
+	if got == nil || !strings.Contains(got.Message, "resume the tenant") {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -113,8 +113,9 @@ type Workload struct {
 type Member struct {
 	Pod      agentpod.State `json:"pod"`
 	NodeDown bool           `json:"nodeDown"`
-	// Pinned is true if the volume is local to a node that is up, but takes no new pods.
-	Pinned bool `json:"pinned"`
+	// Pinned is true if the volume is local to Node, on which the member runs or last ran, and that takes no new pods.
+	Pinned bool   `json:"pinned"`
+	Node   string `json:"node"`
 	// HasClaim is false if the PersistentVolumeClaim is missing or being deleted.
 	HasClaim bool `json:"hasClaim"`
 	// Empty is true if etcd has refused to start, because the volume has no data.

@@ -148,6 +148,11 @@ func (d *decision) awaitSeed() phase.Outcome {
 		return d.fail(task.Refusal.Reason, "%s. The volume of %s was not changed", task.Refusal.Message, d.status.Member)
 	case task.Finished:
 		return d.replaceFinished(task, DeleteSeed)
+	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.hasBetterVolume():
+		d.do(DeleteSeed)
+		return d.wait("waiting for pod %s to terminate", SeedName(d.Names))
+	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.Members[d.ordinal()].Pinned:
+		return d.checkVolume()
 	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.spec.Survivor == nil:
 		task.Problem.Message += fmt.Sprintf(". If the volume is bound to a lost node, delete PersistentVolumeClaim "+
 			"%s/%s; the restore creates a new one", d.Names.Namespace, d.Names.ClaimName(d.ordinal()))
@@ -157,6 +162,9 @@ func (d *decision) awaitSeed() phase.Outcome {
 
 func (d *decision) createSeed() phase.Outcome {
 	switch {
+	case d.hasBetterVolume(): // The choice changes only while there is no seed pod, whose result would be misattributed.
+		d.status.Member = d.Names.PodName(d.chooseVolume())
+		return d.wait("taking the volume of %s, because the node of the first choice takes no new pods", d.status.Member)
 	case d.Members[d.ordinal()].HasClaim:
 		d.doFor(CreateSeed, d.ordinal())
 		return d.wait("writing the data to the volume of %s", d.status.Member)

@@ -35,7 +35,7 @@ func (d *decision) chooseSurvivor() phase.Outcome {
 func (d *decision) unusable(m Member) string {
 	switch recorded := d.identity().ClusterID; {
 	case !m.HasClaim:
-		return "has no volume"
+		return "has no volume, or its PersistentVolumeClaim is being deleted"
 	case m.NodeDown:
 		return "is on a node that is not ready"
 	case m.Learner: // The seed pod refuses it too, but only after the members have been stopped.

@@ -14,19 +14,19 @@ import (
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
 	return phase.First(d.checkRequest, d.checkNotPaused, d.checkDryRunAdmission, d.verifySource, d.checkKMS, d.reportDryRun,
-		d.restoreCredentials, d.awaitWorkload, d.checkVolume, d.commit)
+		d.restoreCredentials, d.awaitWorkload, d.commit)
 }
 
 func (d *decision) verifySource() phase.Outcome {
-	switch {
+	switch { // The volume comes first, so that a restore that has waited for it gets the latest backup.
 	case d.spec.Backup != nil:
-		return phase.First(d.runPrepare, d.checkOwner, d.checkEnd, d.checkFit, d.checkCredentials, d.recordBackup)
+		return phase.First(d.checkVolume, d.runPrepare, d.checkOwner, d.checkEnd, d.checkFit, d.checkCredentials, d.recordBackup)
 	case d.spec.Survivor != nil:
 		return phase.First(d.chooseSurvivor, d.checkVolume, d.trySurvivor)
 	case d.spec.Agent != nil:
-		return phase.First(d.awaitAgent, d.checkCredentials)
+		return phase.First(d.checkVolume, d.awaitAgent, d.checkCredentials)
 	}
-	return d.checkCredentials()
+	return phase.First(d.checkVolume, d.checkCredentials)
 }
 
 // awaitAgent proceeds while the agent of spec.agent serves a database. One that was restarted may serve a later one.

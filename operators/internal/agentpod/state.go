@@ -141,7 +141,7 @@ func startProblem(pod *corev1.Pod, status corev1.ContainerStatus, age time.Durat
 	}
 	if c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse); c != nil {
 		return problem(v1alpha1.UnschedulableReason, "cannot be scheduled: "+c.Message,
-			"add node capacity, correct the cluster's placement, or make the pod's volume available", capacityGrace)
+			"add node capacity, correct the cluster's placement, or uncordon or repair the node of the pod's volume", capacityGrace)
 	}
 	for _, sidecar := range pod.Status.InitContainerStatuses {
 		if waiting := sidecar.State.Waiting; waiting != nil && waiting.Reason != "PodInitializing" {

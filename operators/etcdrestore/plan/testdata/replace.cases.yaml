@@ -32,6 +32,25 @@ cases:
     prepare: {exists: false}
     tenantPaused: true
   want: Starting Stalled/TenantPaused []
+- name: a cordon after the stop changes the volume, and the choice is stored first
+  given: {members: [{pinned: true}]}
+  want: Seeding Reconciling/Seeding []
+  status: '"member":"etcd-1"'
+- name: a seed pod that waits for the cordoned node goes before that
+  given: {members: [{pinned: true}], seed: {exists: true, problem: {reason: Unschedulable}}}
+  want: Seeding Reconciling/Seeding [DeleteSeed]
+  status: '"member":"etcd-0"'
+- name: one that already runs there is kept
+  given: {members: [{pinned: true}], seed: {exists: true, running: true}}
+  want: Seeding Reconciling/Seeding []
+  status: '"member":"etcd-0"'
+- name: a survivor has no alternative
+  given:
+    restore: {spec: {backup: null, survivor: {}}}
+    members: [{pinned: true, node: n1}]
+    seed: {exists: true, problem: {reason: Unschedulable, transient: true}}
+  want: Seeding Stalled/Unschedulable []
+  message: local to node n1
 - name: a silent pod on a node that is down is passed over
   given: {restore: {status: {phase: Stopping}}, members: [{}, {nodeDown: true, pod: {exists: true, overdue: true}}]}
   want: Seeding Reconciling/Seeding []

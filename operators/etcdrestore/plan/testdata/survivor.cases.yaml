@@ -42,7 +42,7 @@ cases:
   want: Stopping Reconciling/Stopping []
   status: '"revision":95,"member":"etcd-1"'
 - name: the most recent member is not passed over for a cordon, and is not stopped
-  given: {members: [{}, {}, {pinned: true, pod: {node: n2}}], restore: {spec: {dryRun: false}}}
+  given: {members: [{}, {}, {pinned: true, node: n2}], restore: {spec: {dryRun: false}}}
   want: Verifying Stalled/Unschedulable []
   message: the volume of etcd-2 is local to node n2
 - name: a learner is passed over

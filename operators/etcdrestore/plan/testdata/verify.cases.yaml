@@ -23,11 +23,20 @@ cases:
   want: Stopping Reconciling/Stopping []
   status: '"member":"etcd-1"'
 - name: the members keep running if no volume could be written
-  given: {members: [{nodeDown: true}, {pinned: true, pod: {node: n1}}, {pinned: true}]}
+  given: {members: [{nodeDown: true}, {pinned: true, node: n1}, {pinned: true}]}
   want: Verifying Stalled/Unschedulable []
   message: the volume of etcd-1 is local to node n1
-- name: a dry run says so
-  given: {members: [{pinned: true, pod: {node: n0}}, {pinned: true}, {pinned: true}], restore: {spec: {dryRun: true}}}
+- name: the backup is read only after that wait
+  given: {members: [{pinned: true}, {pinned: true}, {pinned: true}], prepare: {exists: false, running: false, result: null}}
+  want: Verifying Stalled/Unschedulable []
+- name: a cluster that is down gets a new volume instead
+  given:
+    members: [{pinned: true}, {pinned: true}, {pinned: true}]
+    cluster: {status: {conditions: [{type: Ready, status: "False"}]}}
+  want: Stopping Reconciling/Stopping []
+  status: '"member":"etcd-3"'
+- name: a dry run reports the wait for a volume
+  given: {members: [{pinned: true, node: n0}, {pinned: true}, {pinned: true}], restore: {spec: {dryRun: true}}}
   want: Succeeded Ready/DryRunSucceeded []
   message: the restore would wait, because the volume of etcd-0 is local to node n0
 - name: the agent's refusal is final and keeps its name
