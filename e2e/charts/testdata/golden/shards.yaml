@@ -604,7 +604,7 @@ rules:
 - {apiGroups: [metapilot.io], resources: [etcdmigrations/status, etcdmigrations/finalizers], verbs: [update, patch]}
 - {apiGroups: [metapilot.io], resources: [etcdbackups, etcdrestores], verbs: [create, delete]}
 # To expand the volumes of etcd members, and to replace lost ones.
-- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, create, patch, delete]}
 # For the zones of etcd members, and the number of tenants that may start at once.
 - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps], verbs: [get, list, watch, create, update, patch, delete]}
@@ -635,7 +635,7 @@ rules:
 - {apiGroups: [metapilot.io], resources: [nodeoperations], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [nodeoperations/status], verbs: [update, patch]}
 - {apiGroups: [""], resources: [nodes], verbs: [watch, patch]}
-- {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [watch]}
+- {apiGroups: [""], resources: [persistentvolumes], verbs: [watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 # NodeGroups label nodes, read blocked scale-ups, and scale and replace Machines.
 - {apiGroups: [metapilot.io], resources: [nodegroups, clusterscalers], verbs: [get, list, watch]}
