@@ -90,7 +90,8 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 		}
 		d.companion = cmp.Or(second.admitted, d.companion)
 	}
-	if d.old, err = livePods(ctx, c, old); err != nil {
+	d.old, err = livePods(ctx, c, old)
+	if err != nil {
 		return admissionResult{}, err
 	}
 	if d.pod == nil {

@@ -118,7 +118,7 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), larger), hasSettled, resized(noon.Add(time.Minute), larger)),
 			[]Kill{{"a", noon, 512 * mi}},
 		},
-		"at a limit that somebody else has set, and that a resize then undoes": {
+		"at a limit that another controller has set, and that a resize then undoes": {
 			running(resized(noon, larger), hasSettled, has(withLimit("128Mi")), resized(noon.Add(time.Minute), larger),
 				state(killed("a", noon.Add(61*time.Second)), none)),
 			[]Kill{{"a", noon.Add(61 * time.Second), 128 * mi}},
@@ -127,7 +127,7 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			running(runsWith(withLimit("512Mi")), has(withLimit("128Mi")), resized(noon, withLimit("512Mi")), state(killed("a", noon), none)),
 			[]Kill{{"a", noon, 128 * mi}},
 		},
-		"at a limit that somebody else has set during a resize": {
+		"at a limit that another controller has set during a resize": {
 			running(resized(noon, larger), has(withLimit("128Mi")), state(killed("a", noon.Add(time.Minute)), none)),
 			[]Kill{{"a", noon.Add(time.Minute), 128 * mi}},
 		},

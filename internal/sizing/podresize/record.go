@@ -65,7 +65,7 @@ func newResizeRecord(pod *corev1.Pod, container string, to int64, now time.Time)
 	case last.To > 0:
 		r.From = last.To
 	}
-	r.From = lowerLimit(r.From, specLimit(pod, container)) // Somebody else may have lowered the limit since.
+	r.From = lowerLimit(r.From, specLimit(pod, container)) // Another controller or a user may have lowered the limit since.
 	if status := Status(pod, container); status != nil {
 		for _, end := range []*corev1.ContainerStateTerminated{status.LastTerminationState.Terminated, status.State.Terminated} {
 			if end != nil {
