@@ -29,7 +29,7 @@ func run(ctx context.Context, o options) error {
 	}
 	prober.SetRate(o.probeRate)
 	m, err := o.Manager(tenantcluster.Owner,
-		cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: dedupe.Transform})
+		cache.Options{ByObject: cachedKinds(), DefaultTransform: dedupe.Transform})
 	if err != nil {
 		return err
 	}

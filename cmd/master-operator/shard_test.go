@@ -39,7 +39,7 @@ func startShard(t *testing.T, apiServer *rest.Config, s *twoshards.Shard) ctrl.M
 	require.NoError(t, errors.Join(err, clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)))
 	m, err := s.NewManager(apiServer, ctrl.Options{
 		Scheme: scheme, Metrics: server.Options{BindAddress: "0"}, NewCache: jsonwatch.NewCache,
-		Cache:      cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: dedupe.Transform},
+		Cache:      cache.Options{ByObject: cachedKinds(), DefaultTransform: dedupe.Transform},
 		Controller: config.Controller{SkipNameValidation: new(true)}, GracefulShutdownTimeout: new(5 * time.Second),
 	})
 	require.NoError(t, err)

@@ -81,7 +81,7 @@ func Cached() map[client.Object]cache.ByObject {
 	ours, err := labels.Parse(v1alpha1.TenantLabel) // selects objects that have the label
 	utilruntime.Must(err)
 	narrowed := map[client.Object]cache.ByObject{}
-	for _, object := range append(Watched(), &corev1.PersistentVolumeClaim{}) { // The EtcdClusters' controller watches claims.
+	for _, object := range Watched() {
 		narrowed[object] = cache.ByObject{Label: ours}
 	}
 	return narrowed
