@@ -104,7 +104,7 @@ func (b *Backup) Restore(ctx context.Context, request Request, path string) (res
 		}
 	}
 	if err != nil {
-		_ = os.Remove(path) // It may not exist.
+		_ = writeback.Remove(path) // It may not exist.
 		return Result{}, blob.ClassifyNoSpace(err)
 	}
 	result.Done, result.StartTime, result.Seconds = true, start.UTC(), time.Since(start).Seconds()
@@ -254,7 +254,7 @@ func (b *Backup) Export(ctx context.Context, request Request, path string) (Resu
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot write %s: %w", path, err)
 	}
-	defer os.Remove(file.Name())
+	defer writeback.Remove(file.Name())
 	file.Close()
 	result, err := b.Restore(ctx, request, file.Name())
 	if err != nil {

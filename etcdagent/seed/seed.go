@@ -17,6 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -80,7 +81,7 @@ func run(ctx context.Context, o Options, v volume, log *slog.Logger) (Result, er
 		var err error
 		log.Info("building the data directory", "from", o.From)
 		if result, err = stage(ctx, o, v); err != nil {
-			return Result{}, errors.Join(err, os.RemoveAll(v.staging))
+			return Result{}, errors.Join(err, writeback.RemoveAll(v.staging))
 		}
 	}
 	if err := v.swap(); err != nil {
@@ -92,7 +93,7 @@ func run(ctx context.Context, o Options, v volume, log *slog.Logger) (Result, er
 
 // stage builds the complete new data directory in v.staging, and marks it as complete.
 func stage(ctx context.Context, o Options, v volume) (result Result, err error) {
-	if err := errors.Join(os.RemoveAll(v.staging), os.MkdirAll(v.staging, 0o700)); err != nil {
+	if err := errors.Join(writeback.RemoveAll(v.staging), os.MkdirAll(v.staging, 0o700)); err != nil {
 		return Result{}, err
 	}
 	path := filepath.Join(v.staging, "db")

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
+	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
@@ -73,7 +74,7 @@ func isLocked(path string) bool {
 // swap makes the staging directory the data directory, and keeps the previous one as old.
 func (v volume) swap() error {
 	if exists(v.data) {
-		if err := os.RemoveAll(v.old); err != nil {
+		if err := writeback.RemoveAll(v.old); err != nil {
 			return err
 		}
 		if err := os.Rename(v.data, v.old); err != nil {
@@ -85,11 +86,11 @@ func (v volume) swap() error {
 
 // finish cleans up after swap. It keeps the old data only if etcd still has the space to defragment.
 func (v volume) finish(result Result) (Result, error) {
-	if err := errors.Join(blob.Sync(filepath.Dir(v.data)), os.RemoveAll(v.discarded)); err != nil {
+	if err := errors.Join(blob.Sync(filepath.Dir(v.data)), writeback.RemoveAll(v.discarded)); err != nil {
 		return Result{}, err
 	}
 	if v.free() < size(datadir.ToBackendFileName(v.data))+2*etcdnames.MinWALBytes {
-		if err := os.RemoveAll(v.old); err != nil {
+		if err := writeback.RemoveAll(v.old); err != nil {
 			return Result{}, err
 		}
 	}
@@ -108,12 +109,12 @@ func (v volume) makeSpace(databaseBytes int64) error {
 		return v.noSpace(need, available)
 	}
 	if exists(v.data) { // Renaming first means that etcd never starts on a part of it.
-		if err := errors.Join(os.RemoveAll(v.discarded), os.Rename(v.data, v.discarded)); err != nil {
+		if err := errors.Join(writeback.RemoveAll(v.discarded), os.Rename(v.data, v.discarded)); err != nil {
 			return err
 		}
 	}
 	// The directory itself remains, so that changed can tell that the data was deleted.
-	return errors.Join(os.RemoveAll(datadir.ToMemberDir(v.discarded)), blob.Sync(filepath.Dir(v.data)))
+	return errors.Join(writeback.RemoveAll(datadir.ToMemberDir(v.discarded)), blob.Sync(filepath.Dir(v.data)))
 }
 
 // copyBytes is the space for a new data directory with a copy of the member's database.
@@ -132,7 +133,7 @@ func (v volume) removeOldIfShort(need int64) error {
 	if v.free() >= need {
 		return nil
 	}
-	return os.RemoveAll(v.old)
+	return writeback.RemoveAll(v.old)
 }
 
 func (v volume) noSpace(need, available int64) error {

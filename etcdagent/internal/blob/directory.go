@@ -38,7 +38,7 @@ func (d directory) Put(_ context.Context, name string, content io.Reader, _ int6
 	if err != nil {
 		return classifyFileError(err)
 	}
-	defer os.Remove(file.Name())
+	defer writeback.Remove(file.Name())
 	_, err = io.Copy(writeback.NewWriter(file), content)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return classifyFileError(err)
@@ -105,7 +105,7 @@ func (d directory) Sweep(_ context.Context, folder string, before time.Time) err
 		if info.ModTime().After(before) {
 			return nil
 		}
-		return os.Remove(filepath.Join(d.root, folder, info.Name()))
+		return writeback.Remove(filepath.Join(d.root, folder, info.Name()))
 	})
 }
 
@@ -132,7 +132,7 @@ func (d directory) walk(folder, prefix, after string, visit func(fs.FileInfo) er
 
 func (d directory) Delete(_ context.Context, names []string) (refused []string, err error) {
 	for _, name := range names {
-		switch err := os.Remove(filepath.Join(d.root, name)); {
+		switch err := writeback.Remove(filepath.Join(d.root, name)); {
 		case errors.Is(err, fs.ErrPermission):
 			refused = append(refused, name)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -27,6 +28,20 @@ func TestDirectoryKeepsOnlyTheFirstCompleteWrite(t *testing.T) {
 	}
 	if got, err := d.List(t.Context(), "heads", "", ""); !slices.Equal(got, []Object{{"1", int64(len("first"))}}) {
 		t.Errorf("the directory has %v, %v", got, err)
+	}
+}
+
+func TestDirectoryKeepsALargeObjectWholeForItsReader(t *testing.T) {
+	const size = 100 << 20
+	d := directory{t.TempDir()}
+	require.NoError(t, d.Put(t.Context(), "snapshot", bytes.NewReader(make([]byte, size)), size))
+	reader, err := d.Get(t.Context(), "snapshot")
+	require.NoError(t, err)
+	defer reader.Close()
+	_, err = d.Delete(t.Context(), []string{"snapshot"})
+	require.NoError(t, err)
+	if n, err := io.Copy(io.Discard, reader); n != size {
+		t.Errorf("read %d bytes and %v, want %d", n, err, size)
 	}
 }
 

@@ -13,14 +13,15 @@ const (
 	releasePause = 10 * time.Millisecond
 )
 
-// Release frees the space of a scratch file in small steps, and closes it. A file system that is mounted with discard
+// Release frees the space of an unlinked file in small steps, and closes it. A file system that is mounted with discard
 // passes every freed block on to the disk, and the fsync of every etcd on that disk waits meanwhile.
 //
-// Nothing may read or map the file any more. Errors do not matter, because closing an unlinked file frees the rest.
+// A file that has another name, or that is open or mapped elsewhere, is only closed. Errors do not matter, because the
+// last close frees the rest.
 func Release(file *os.File) {
 	defer file.Close()
 	info, err := file.Stat()
-	if err != nil {
+	if err != nil || info.Size() < cachedBytes+releaseBytes || !isLastReference(file) {
 		return
 	}
 	for size := info.Size() - releaseBytes; size >= cachedBytes && file.Truncate(size) == nil; size -= releaseBytes {
@@ -28,22 +29,24 @@ func Release(file *os.File) {
 	}
 }
 
-// RemoveAll is os.RemoveAll for scratch files, which it frees with Release. It unlinks a file first, so that a crash never
-// leaves a truncated one.
+// Remove is os.Remove, but frees a large file with Release. It unlinks the file first, so that a crash never leaves a
+// truncated one.
+func Remove(path string) error {
+	if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() && info.Size() > cachedBytes && isLocal(path) {
+		if file, err := os.OpenFile(path, os.O_WRONLY, 0); err == nil {
+			defer Release(file)
+		}
+	}
+	return os.Remove(path)
+}
+
+// RemoveAll is os.RemoveAll, but frees large files with Release.
 func RemoveAll(path string) error {
 	_ = filepath.WalkDir(path, func(name string, entry fs.DirEntry, err error) error { // os.RemoveAll reports what is left.
-		if err != nil || !entry.Type().IsRegular() {
+		if err != nil || entry.IsDir() {
 			return err
 		}
-		file, err := os.OpenFile(name, os.O_WRONLY, 0)
-		if err != nil {
-			return err
-		}
-		if os.Remove(name) != nil {
-			return file.Close()
-		}
-		Release(file)
-		return nil
+		return Remove(name)
 	})
 	return os.RemoveAll(path)
 }
