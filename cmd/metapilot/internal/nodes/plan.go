@@ -165,7 +165,7 @@ func (p drainPlan) write(out *render.Text) {
 		freed = append(freed, name+" "+quantity.String())
 	}
 	out.Fields("", cli.Field("Nodes", strings.Join(p.nodeNames(), ", ")), cli.Field("Freed", strings.Join(freed, ", ")),
-		cli.Field("Moves", render.Count(len(p.Pods), "pod")+" of "+render.Count(p.Tenants, "tenant")))
+		cli.Field("Moves", fmt.Sprintf("%s (tenants and standalone etcds: %d)", render.Count(len(p.Pods), "pod"), p.Tenants)))
 	if len(p.Pods) == 0 {
 		return
 	}
