@@ -239,6 +239,9 @@ const (
 	QuorumSpreadCondition = "QuorumSpread"
 	// VolumesSizedCondition is true if every member's volume has at least the desired size.
 	VolumesSizedCondition = "VolumesSized"
+	// RestoreInProgressCondition is true from the creation to the end of an EtcdRestore that replaces the data, and absent
+	// otherwise. A tenant has it for the EtcdClusters that hold its data.
+	RestoreInProgressCondition = "RestoreInProgress"
 	// WorkloadReadyCondition is true if the pods run the spec. An imported cluster does not have it.
 	WorkloadReadyCondition = "WorkloadReady"
 )

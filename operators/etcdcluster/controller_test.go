@@ -89,12 +89,13 @@ func (w *workload) checkKeys(ordinal int, want int64) {
 
 // A claim that a user has created for a retained volume has no labels, so no watch reports it.
 func testUnlabeledClaim(f *fixture) {
-	w := f.startManaged(1)
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: w.meta(w.names.ClaimName(0))}
+	w := f.createManaged(1)
+	w.unlabeledClaims = true
+	f.awaitRest("the first member", hasMembers("1/1"))
 	f.sync = nil
-	f.patch(claim, `{"metadata":{"labels":null}}`)
-	time.Sleep(2 * time.Second) // Lets the reconcile for that event pass.
-	f.must(f.client.Delete(f.t.Context(), claim))
+	f.patch(f.cluster(), `{"metadata":{"annotations":{"reconcile.fluxcd.io/requestedAt":"claims"}}}`)
+	f.awaitRest("a reconcile that remembers the claim", func(s v1alpha1.EtcdClusterStatus) bool { return s.LastHandledReconcileAt == "claims" })
+	f.must(f.client.Delete(f.t.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: w.meta(w.names.ClaimName(0))}))
 	f.awaitReason(v1alpha1.StalledCondition, v1alpha1.VolumeDeletedReason, "a-0")
 }
 

@@ -39,6 +39,8 @@ type workload struct {
 	runs  [3]run
 	// held names a pod whose container does not start, as if its volume were still being attached.
 	held string
+	// unlabeledClaims creates claims as a user would for retained volumes.
+	unlabeledClaims bool
 }
 
 // run is the process of one pod.
@@ -132,6 +134,9 @@ func (w *workload) syncMissingPod(i int32) {
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, StorageClassName: &w.names.Namespace,
 			Resources: corev1.VolumeResourceRequirements{Requests: size},
 		}}
+		if w.unlabeledClaims {
+			claim.Labels = nil
+		}
 		w.create(claim)
 		claim.Status = corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: size}
 		w.must(w.client.Status().Update(w.t.Context(), claim))

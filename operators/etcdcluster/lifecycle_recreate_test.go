@@ -56,6 +56,8 @@ func wantFirstVolumeReplaced(s *subject) {
 		}
 		return err
 	})
+	s.awaitReason(v1alpha1.RestoreInProgressCondition, v1alpha1.RestoreSeeding, s.restore("mistake").Name)
+	s.awaitCondition(s.owner, v1alpha1.RestoreInProgressCondition, v1alpha1.RestoreSeeding)
 	s.kubelet.TakeStarted(s.names.Namespace)
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -107,8 +108,12 @@ var lifeCycle = []struct {
 	}, want: func(s *subject) {
 		r := s.restore("paused")
 		s.awaitCondition(r, v1alpha1.StalledCondition, "TenantPaused")
+		s.awaitReason(v1alpha1.RestoreInProgressCondition, "RestoreStalled", r.Name+" is stalled: the restore waits")
 		s.must(s.client.Delete(s.t.Context(), r))
 		s.awaitGone(r)
+		s.await("no restore", func(ec *v1alpha1.EtcdCluster) bool {
+			return apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.RestoreInProgressCondition) == nil
+		})
 		s.awaitServing(3)
 		requestResize(s)
 	}},
@@ -258,5 +263,16 @@ func wantRestored(name string, members int32) func(*subject) {
 	return func(s *subject) {
 		s.awaitCondition(s.restore(name), v1alpha1.ReadyCondition, "Restored")
 		s.awaitServing(members)
+		wantNoRestoreReported(s)
 	}
+}
+
+func wantNoRestoreReported(s *subject) {
+	s.eventually(func(ctx context.Context) error {
+		err := s.client.Get(ctx, client.ObjectKeyFromObject(s.owner), s.owner)
+		if c := apimeta.FindStatusCondition(s.owner.GetConditions(), v1alpha1.RestoreInProgressCondition); c != nil {
+			return fmt.Errorf("%s still has %+v", s.owner.GetName(), c)
+		}
+		return err
+	})
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
-// clusterIndex indexes EtcdBackups and EtcdInspections by their cluster, and tenants by those that they were migrated to.
+// clusterIndex indexes backups, inspections and restores by their cluster, and tenants by those that they were migrated to.
 const clusterIndex = "etcdcluster.clusterRef"
 
 // SetupWithManager registers the controller.
@@ -39,6 +39,11 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		b = b.Watches(kind, handler.EnqueueRequestsFromMapFunc(clusterOfFeature),
 			watches.OnChange(func(o client.Object) any { return []string{featureOf(o).cluster, featureOf(o).state} }))
 	}
+	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.EtcdRestore{}, clusterIndex, restoredCluster); err != nil {
+		return fmt.Errorf("indexing EtcdRestores: %w", err)
+	}
+	b = b.Watches(&v1alpha1.EtcdRestore{}, handler.EnqueueRequestsFromMapFunc(clusterOfRestore),
+		watches.OnChange(func(r *v1alpha1.EtcdRestore) any { return []any{r.Status.Phase, restoreCondition(r)} }))
 	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, clusterIndex, etcdcache.TargetsOf); err != nil {
 		return fmt.Errorf("indexing TenantClusters: %w", err)
 	}
@@ -64,4 +69,12 @@ func tenantInputs(tc *v1alpha1.TenantCluster) any {
 
 func clusterOfFeature(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{watches.Request(o.GetNamespace(), featureOf(o).cluster)}
+}
+
+// clusterOfRestore also covers a restore that has just ended, because it is called for the old object too.
+func clusterOfRestore(_ context.Context, o client.Object) (requests []reconcile.Request) {
+	for _, name := range restoredCluster(o) {
+		requests = append(requests, watches.Request(o.GetNamespace(), name))
+	}
+	return requests
 }

@@ -32,7 +32,9 @@ func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, p p
 	before := tc.DeepCopy()
 	stored := tc.Status
 	tc.Status = p.Status
-	tc.Status.Conditions, tc.Status.LastHandledReconcileAt = stored.Conditions, stored.LastHandledReconcileAt
+	isDropped := func(c metav1.Condition) bool { return tenant.FindCondition(desired, c.Type) == nil }
+	tc.Status.Conditions = slices.DeleteFunc(slices.Clone(stored.Conditions), isDropped)
+	tc.Status.LastHandledReconcileAt = stored.LastHandledReconcileAt
 	conditions.Set(tc, r.Clock.Now(), desired...)
 	if stored.Initialization.ControlPlaneInitialized && isApplyingSpec(tc, actErr) {
 		// kubectl wait, kstatus and Flux take Ready=True at the current generation as the end of an update. A serving

@@ -68,14 +68,14 @@ func (e *Explanation) Headline() *Headline {
 func (e *Explanation) checks() []check {
 	if e.Scaler == nil {
 		return []check{
-			{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady}, {Warning, e.tenantPaused},
-			{Warning, e.tenantWarning(persistentWarnings)}, {InProgress, e.tenantNotReconciled},
+			{Critical, e.restoring}, {Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady},
+			{Warning, e.tenantPaused}, {Warning, e.tenantWarning(persistentWarnings)}, {InProgress, e.tenantNotReconciled},
 			{InProgress, e.tenantInProgress}, {Warning, e.tenantWarning(transientWarnings)}, {Info, notAutoscaled},
 		}
 	}
 	return []check{
-		{Critical, e.controllerDown}, {Critical, e.rescueStalled}, {Critical, e.tenantStalled}, {Info, e.hibernated},
-		{Critical, e.tenantNotReady}, {Critical, e.probeFailing}, {Warning, e.tenantPaused},
+		{Critical, e.controllerDown}, {Critical, e.rescueStalled}, {Critical, e.restoring}, {Critical, e.tenantStalled},
+		{Info, e.hibernated}, {Critical, e.tenantNotReady}, {Critical, e.probeFailing}, {Warning, e.tenantPaused},
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
 		{Warning, e.tenantWarning(persistentWarnings)}, e.recentKill(InProgress),
 		{Warning, e.eachPod(e.podNotReady)}, {Warning, e.eachComponent(replacementPending)},

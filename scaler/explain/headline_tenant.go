@@ -104,3 +104,11 @@ func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.O
 	}
 	return &Headline{Severity: Info, Summary: "Handled " + what, Reason: reason}
 }
+
+// restoring comes before a stalled tenant, whose remedy may be the restore that already exists.
+func (e *Explanation) restoring() *Headline {
+	if c := TrueCondition(e.tenantConditions(), v1alpha1.RestoreInProgressCondition); c != nil {
+		return conditionHeadline("Restoring: the tenant's data", c)
+	}
+	return nil
+}

@@ -78,6 +78,18 @@ func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 	}
 }
 
+func TestRestoreComesBeforeTheAdviceToCreateOne(t *testing.T) {
+	tc := &v1alpha1.TenantCluster{Status: v1alpha1.TenantClusterStatus{Conditions: []metav1.Condition{
+		{Type: v1alpha1.StalledCondition, Status: metav1.ConditionTrue, Reason: v1alpha1.DataLostReason, Message: "create an EtcdRestore"},
+		{Type: v1alpha1.RestoreInProgressCondition, Status: metav1.ConditionTrue, Reason: v1alpha1.RestoreVerifying, Message: "EtcdRestore a"},
+	}}}
+	for _, scaler := range []*v1alpha1.ClusterScaler{nil, {}} {
+		if h := (&Explanation{Tenant: tc, Scaler: scaler, Now: monday}).Headline(); h.Reason != "EtcdRestore a" || h.Severity != Critical {
+			t.Errorf("got %+v, want the restore", h)
+		}
+	}
+}
+
 // A scale-up that is applied has passed every guard, so its verdicts name them all.
 func TestEveryGuardHasARemedy(t *testing.T) {
 	guards := map[string]bool{}

@@ -3,9 +3,11 @@ package etcd
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/scenario"
@@ -31,6 +33,10 @@ func TestRestoreBesideACordon(t *testing.T) {
 	writer := etcdwriter.Start(t.Context(), one.connect(1))
 	one.startRestore("waits", empty(one, 1))
 	mustContain(t, "the remedy", awaitStalled(s, "etcdrestore/waits", v1alpha1.UnschedulableReason), "uncordon")
+	await(s, "etcdcluster/one", "reports the waiting restore", func(ec v1alpha1.EtcdCluster) bool {
+		c := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.RestoreInProgressCondition)
+		return c != nil && strings.Contains(c.Message, "uncordon")
+	})
 	if pod := one.pod(0); pod == nil || pod.UID != member {
 		t.Fatal("the only member was stopped for a restore that cannot run")
 	}

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -20,6 +21,7 @@ var healthConditions = append([]string{
 // operation advances, and no new generation is reported as applied.
 func PausedStatus(o Observed, l Location, c Config) v1alpha1.TenantClusterStatus {
 	s := *o.Tenant.Status.DeepCopy()
+	datastore.ReportRestore(upgradeOf(o, c).Etcds, &s)
 	if reasonOf(s.Conditions, v1alpha1.ReadyCondition) == "Deleting" || s.Hibernation != nil && s.Hibernation.Phase != v1alpha1.PhaseWaking {
 		return s // Its pods are not meant to serve.
 	}

@@ -78,3 +78,18 @@ func TestPausingClearsNoRefusal(t *testing.T) {
 		t.Errorf("got %v, want %v", got.Conditions, s.Conditions)
 	}
 }
+
+func TestPausedTenantReportsAWaitingRestore(t *testing.T) {
+	w := inspectedWorld()
+	w.o = withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+	tc, cluster := w.o.Tenant, &w.o.EtcdCluster.Status
+	without, waiting := cluster.Conditions, tenant.ConditionTrue(v1alpha1.RestoreInProgressCondition, "RestoreStalled", "it waits")
+	for _, all := range [][]metav1.Condition{append([]metav1.Condition{waiting}, without...), without} {
+		cluster.Conditions = all
+		tc.Status = PausedStatus(w.o, Location{Namespace: tc.Status.Namespace}, w.c)
+		got, want := reasonOf(tc.Status.Conditions, waiting.Type), reasonOf(cluster.Conditions, waiting.Type)
+		if got != want || !tenant.IsTrue(tc.Status.Conditions, v1alpha1.ReadyCondition) {
+			t.Errorf("got %v, want a Ready tenant with the restore's reason %q", tc.Status.Conditions, want)
+		}
+	}
+}

@@ -49,6 +49,7 @@ func status(o Observed, p Plan, fault tenant.Fault) v1alpha1.TenantClusterStatus
 	}, in.Health.OptionalConditions(), extra.Input{Input: in.Input, Seen: o.Extra}.Conditions())
 	desired = withOptionalParts(o, in, p, &s, append(desired, tenant.Summarize(t, desired, fault)...))
 	s.Conditions = tenant.Merge(s.Conditions, desired, t.Generation, o.Now)
+	datastore.ReportRestore(in.Etcds, &s)
 	s.Initialization.ControlPlaneInitialized = s.Initialization.ControlPlaneInitialized || Serving(desired)
 	return s
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -86,7 +87,9 @@ func (e Etcd) Healthy(notReady string) metav1.Condition {
 		}
 	}
 	_, alarm := e.DBSizeAndAlarm()
-	switch count := e.Summary().ReadyMembers; {
+	switch count, lock := e.Summary().ReadyMembers, e.Status().Lock; {
+	case lock != nil:
+		return tenant.ConditionFalse(kind, "NotReady", lock.Kind+" "+lock.Name+" has stopped the members")
 	case len(e.Status().Members) == 0 || !slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.Running }):
 		return tenant.ConditionFalse(kind, "NotReady", notReady)
 	case alarm != "":
@@ -111,6 +114,19 @@ func (e Etcd) targetHealthy() metav1.Condition {
 		return tenant.ConditionFalse(kind, "Alarm", prefix+", has an active alarm: "+alarm)
 	}
 	return tenant.ConditionTrue(kind, "Healthy", prefix+": "+members.Message)
+}
+
+// ReportRestore copies RestoreInProgress from the first EtcdCluster that has the tenant's data and that condition.
+func ReportRestore(etcds []Etcd, s *v1alpha1.TenantClusterStatus) {
+	for _, e := range etcds {
+		if c := tenant.FindCondition(e.ServingStatus().Conditions, v1alpha1.RestoreInProgressCondition); c != nil && e.Routed() {
+			copied := *c
+			copied.ObservedGeneration = s.ObservedGeneration
+			apimeta.SetStatusCondition(&s.Conditions, copied)
+			return
+		}
+	}
+	apimeta.RemoveStatusCondition(&s.Conditions, v1alpha1.RestoreInProgressCondition)
 }
 
 // ClusterFault passes on why the EtcdCluster is stalled.

@@ -51,7 +51,7 @@ func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
 		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy, Alarms: m.Alarms})
 	}
 	for _, c := range s.Conditions {
-		if c.Type != v1alpha1.WorkloadReadyCondition {
+		if c.Type != v1alpha1.WorkloadReadyCondition && c.Type != v1alpha1.RestoreInProgressCondition {
 			c = metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason}
 		}
 		relevant.Conditions = append(relevant.Conditions, c)
