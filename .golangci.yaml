@@ -43,8 +43,9 @@ linters:
         # Ending a process fails only when it has ended.
         - (*os.Process).Kill
         - (*os.Process).Signal
-        # Like os.RemoveAll, it is deferred to clean up.
+        # Like those of os, they are deferred to clean up.
         - github.com/metapilot/metapilot/etcdagent/internal/writeback.RemoveAll
+        - github.com/metapilot/metapilot/etcdagent/internal/writeback.Remove
     exhaustive:
       default-signifies-exhaustive: true
     forbidigo:

@@ -48,7 +48,9 @@ func (s *session) reportRestore(ctx context.Context, ec *v1alpha1.EtcdCluster) e
 	slices.SortFunc(list.Items, func(a, b v1alpha1.EtcdRestore) int {
 		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 	})
-	isAhead := func(r v1alpha1.EtcdRestore) bool { return r.Status.Phase != "" && r.Status.Phase != v1alpha1.RestoreVerifying }
+	isAhead := func(r v1alpha1.EtcdRestore) bool {
+		return r.Status.Phase != "" && r.Status.Phase != v1alpha1.RestoreVerifying
+	}
 	c := restoreCondition(&list.Items[max(0, slices.IndexFunc(list.Items, isAhead))])
 	c.ObservedGeneration, c.LastTransitionTime = ec.Generation, metav1.NewTime(s.Clock.Now())
 	apimeta.SetStatusCondition(&ec.Status.Conditions, c)
