@@ -7,6 +7,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
@@ -14,7 +15,7 @@ import (
 // checkRequest fails a restore that is invalid or unsafe. It is repeated until the lock is taken.
 func (d *decision) checkRequest() phase.Outcome {
 	return phase.First(d.checkCanceled, d.checkCluster, d.checkMigrations, d.checkExclusive, d.checkUnchanged,
-		d.awaitRetainedData, d.checkQuorum, d.checkConfirmed)
+		d.awaitRetainedData, d.checkQuorum, d.checkConfirmed, d.awaitEarlier)
 }
 
 func (d *decision) checkCanceled() phase.Outcome {
@@ -78,8 +79,8 @@ func ReplacesData(r *v1alpha1.EtcdRestore) bool {
 // the first one replaces.
 func (d *decision) checkExclusive() phase.Outcome {
 	if other := d.otherRestore(); other != "" && ReplacesData(d.Restore) && !d.holdsLock() {
-		return d.fail(OperationInProgressReason,
-			"%s is replacing the data of this cluster; wait for it or delete it, then create a new EtcdRestore", other)
+		return d.fail(OperationInProgressReason, "%s came first, and only one operation may replace the data; once it has "+
+			"ended or is deleted, create a new EtcdRestore if it is still needed", other)
 	}
 	return phase.Proceed()
 }
@@ -99,6 +100,28 @@ func (d *decision) otherRestore() string {
 		return lock.Kind + " " + lock.Name
 	}
 	return ""
+}
+
+// awaitEarlier keeps a restore from overtaking one that waits, so that users can tell which data they will get.
+func (d *decision) awaitEarlier() phase.Outcome {
+	earlier := d.earlierRestore()
+	if earlier == nil || !ReplacesData(d.Restore) {
+		return phase.Proceed()
+	}
+	return agentpod.Block(agentpod.Problem{
+		Reason: OperationInProgressReason, Transient: !apimeta.IsStatusConditionTrue(earlier.Status.Conditions, v1alpha1.StalledCondition),
+		Message: "EtcdRestore " + earlier.Name + " comes first, and this one runs only if that fails or is deleted",
+	})
+}
+
+// earlierRestore returns an older restore that is still going to replace the data, or nil.
+func (d *decision) earlierRestore() *v1alpha1.EtcdRestore {
+	for i := range d.Others {
+		if o := &d.Others[i]; ReplacesData(o) && !phase.Finished(o.Status.Phase) && o.DeletionTimestamp == nil && phase.CompareAge(o, d.Restore) < 0 {
+			return o
+		}
+	}
+	return nil
 }
 
 // checkMigrations protects a cluster that is being moved or mirrored into, and refuses a restore that no client would see.

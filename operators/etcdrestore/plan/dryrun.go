@@ -50,10 +50,13 @@ func (d *decision) blockerReport() string {
 	if d.endangersRetainedData() {
 		return "; this request would be refused, because " + d.retainedDataAdvice()
 	}
+	if earlier := d.earlierRestore(); earlier != nil {
+		return "; the restore would wait, because EtcdRestore " + earlier.Name + " comes first"
+	}
 	if d.TenantPaused {
 		return "; the restore would wait, because the tenant is paused"
 	}
-	if why := d.whyVolumeIsPinned(); why != "" {
+	if why := d.whyPinned(d.chooseVolume()); why != "" {
 		return "; the restore would wait, because " + why
 	}
 	return ""

@@ -196,7 +196,7 @@ func (d *decision) removeOldCluster() phase.Outcome {
 
 // start hands the cluster back to the membership controller, and waits until it serves.
 func (d *decision) start() phase.Outcome {
-	return phase.First(d.checkCluster, d.handOver, d.awaitServing)
+	return phase.First(d.checkCluster, d.handOver, d.checkStartable, d.awaitServing)
 }
 
 func (d *decision) handOver() phase.Outcome {

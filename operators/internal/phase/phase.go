@@ -6,6 +6,7 @@
 package phase
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -33,6 +34,11 @@ const (
 
 // Finished reports whether a phase is final.
 func Finished(phase string) bool { return phase == Succeeded || phase == Failed }
+
+// CompareAge orders operations by creation, the oldest first, and by name within a second.
+func CompareAge(a, b metav1.Object) int {
+	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), cmp.Compare(a.GetName(), b.GetName()))
+}
 
 type verdict int
 

@@ -189,6 +189,14 @@ cases:
     members: [{hasLeader: true, clusterID: b2}]
   want: Starting Reconciling/ClusterUnavailable []
   message: "the cluster is stalled: the cause"
+- name: a node that was cordoned after the seeding is named at once
+  given:
+    restore: {status: {phase: Starting, clusterID: b2}}
+    cluster: {status: {lock: null, identity: {clusterID: b2}}}
+    prepare: {exists: false}
+    members: [{hasClaim: true, pinned: true, node: n1, pod: {exists: true, problem: {reason: Unschedulable}}}]
+  want: Starting Stalled/Unschedulable []
+  message: node n1, which takes no new pods; uncordon
 - name: an old Ready condition is not success
   given:
     restore: {status: {phase: Starting, clusterID: b2}}

@@ -195,6 +195,27 @@ cases:
   given: {others: [{metadata: {name: first, uid: u0}, status: {phase: Starting}}]}
   want: Failed Stalled/OperationInProgress []
   message: EtcdRestore first
+- name: an older restore that still waits comes first
+  given:
+    restore: {metadata: {creationTimestamp: "2026-01-01T00:00:00Z"}}
+    others: [{metadata: {name: z, uid: u0, creationTimestamp: "2025-01-01T00:00:00Z"}, status: {phase: Verifying}}]
+  want: Verifying Reconciling/OperationInProgress []
+  message: EtcdRestore z comes first
+- name: an older restore that is stalled needs a user
+  given:
+    restore: {metadata: {creationTimestamp: "2026-01-01T00:00:00Z"}, status: {phase: Stopping}}
+    others: [{metadata: {name: z, uid: u0}, status: {phase: Verifying, conditions: [{type: Stalled, status: "True"}]}}]
+  want: Stopping Stalled/OperationInProgress []
+  message: runs only if that fails or is deleted
+- name: a newer restore, a dry run, a deleted and a failed one do not
+  given:
+    restore: {metadata: {creationTimestamp: "2026-01-01T00:00:00Z"}}
+    others:
+    - {metadata: {name: a, uid: u2, creationTimestamp: "2027-01-01T00:00:00Z"}, status: {phase: Verifying}}
+    - {metadata: {name: b, uid: u3}, spec: {dryRun: true}, status: {phase: Verifying}}
+    - {metadata: {name: c, uid: u4, deletionTimestamp: "2025-01-01T00:00:00Z"}, status: {phase: Verifying}}
+    - {metadata: {name: d, uid: u5}, status: {phase: Failed}}
+  want: Stopping Reconciling/Stopping []
 - name: another restore has finished meanwhile
   given: {restore: {spec: {replaceClusterID: ""}, status: {previous: {clusterID: 9f}}}}
   want: Failed Stalled/ClusterChanged []
