@@ -24,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	restoreplan "github.com/metapilot/metapilot/operators/etcdrestore/plan"
 )
 
 const smallQuota = "--quota-backend-bytes=8388608"
@@ -187,7 +188,15 @@ func testTenant(f *fixture) {
 	f.awaitRest("the alarm to be cleared", hasMembers("1/1"))
 	put(f.t, c, "key", "value")
 
-	f.patchStatus(f.cluster(), `{"lock":{"kind":"EtcdRestore","name":"gone","uid":"1"}}`)
+	// A restore that was canceled has failed, but still releases its lock unless its finalizer is removed.
+	canceled := &v1alpha1.EtcdRestore{ObjectMeta: f.objectMeta()}
+	canceled.Finalizers = []string{restoreplan.Finalizer}
+	canceled.Spec = v1alpha1.EtcdRestoreSpec{ClusterRef: v1alpha1.EtcdClusterRef{Name: f.key.Name}, Empty: true}
+	f.create(canceled)
+	f.patchStatus(canceled, `{"phase":"Failed"}`)
+	f.patchStatus(f.cluster(), fmt.Sprintf(`{"lock":{"kind":"EtcdRestore","name":%q,"uid":%q}}`, canceled.Name, canceled.UID))
+	f.awaitReason(v1alpha1.ReconcilingCondition, plan.RestoringReason, "")
+	f.patch(canceled, `{"metadata":{"finalizers":null}}`)
 	f.awaitReason(v1alpha1.StalledCondition, plan.RestoreAbandonedReason, "create a new EtcdRestore")
 	f.await("the members to stop", func(*v1alpha1.EtcdCluster) bool { return !member.Running() })
 	f.patchStatus(f.cluster(), `{"lock":null}`)

@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	restoreplan "github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
@@ -50,9 +51,13 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	return o, nil
 }
 
-// withRelations returns a copy of the cluster with status.serves set, and without deleted objects in status.operations.
+// withRelations returns a copy of the cluster with status.serves and RestoreInProgress set, and without deleted
+// objects in status.operations.
 func (s *session) withRelations(ctx context.Context) (_ *v1alpha1.EtcdCluster, err error) {
 	ec := *s.cluster
+	if err = s.observeRestore(ctx, &ec); err != nil {
+		return nil, err
+	}
 	if ec.Status.Operations, err = exclusive.Live(ctx, s.Direct, s.cluster); err != nil || ec.Spec.Tenant != nil {
 		return &ec, err
 	}
@@ -104,5 +109,9 @@ func (s *session) isLockAbandoned(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	restore, err := agentrun.Find[v1alpha1.EtcdRestore](ctx, s.Direct, client.ObjectKey{Namespace: s.cluster.Namespace, Name: lock.Name})
-	return restore == nil || string(restore.UID) != lock.UID || restore.Status.Phase == v1alpha1.RestoreFailed, err
+	if restore == nil || string(restore.UID) != lock.UID {
+		return true, err
+	}
+	// A restore that has failed without changing any data releases the lock before it is done.
+	return restore.Status.Phase == v1alpha1.RestoreFailed && (restore.Status.KeepLock || restoreplan.Done(restore)), nil
 }

@@ -31,27 +31,21 @@ func restoreCondition(r *v1alpha1.EtcdRestore) metav1.Condition {
 		return conditions.Is(conditionType, "RestoreStalled", fmt.Sprintf("EtcdRestore %s is stalled: %.2000s", r.Name, stalled.Message))
 	}
 	current := cmp.Or(r.Status.Phase, v1alpha1.RestoreVerifying)
-	return conditions.Is(conditionType, current, "EtcdRestore "+r.Name+" replaces the data, and is in the phase "+current)
+	return conditions.Is(conditionType, current, "EtcdRestore "+r.Name+" is in the phase "+current)
 }
 
-// reportRestore sets or removes RestoreInProgress. Of several restores, it reports the one that has passed its checks, or
-// else the oldest.
-func (s *session) reportRestore(ctx context.Context, ec *v1alpha1.EtcdCluster) error {
+// observeRestore sets or removes RestoreInProgress. Of several restores it reports the oldest, which comes first.
+func (s *session) observeRestore(ctx context.Context, ec *v1alpha1.EtcdCluster) error {
 	var list v1alpha1.EtcdRestoreList
 	if err := s.Client.List(ctx, &list, client.InNamespace(ec.Namespace), client.MatchingFields{clusterIndex: ec.Name}); err != nil {
 		return fmt.Errorf("listing restores: %w", err)
 	}
+	ec.Status.Conditions = slices.Clone(ec.Status.Conditions)
 	if len(list.Items) == 0 {
 		apimeta.RemoveStatusCondition(&ec.Status.Conditions, v1alpha1.RestoreInProgressCondition)
 		return nil
 	}
-	slices.SortFunc(list.Items, func(a, b v1alpha1.EtcdRestore) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
-	})
-	isAhead := func(r v1alpha1.EtcdRestore) bool {
-		return r.Status.Phase != "" && r.Status.Phase != v1alpha1.RestoreVerifying
-	}
-	c := restoreCondition(&list.Items[max(0, slices.IndexFunc(list.Items, isAhead))])
+	c := restoreCondition(new(slices.MinFunc(list.Items, func(a, b v1alpha1.EtcdRestore) int { return phase.CompareAge(&a, &b) })))
 	c.ObservedGeneration, c.LastTransitionTime = ec.Generation, metav1.NewTime(s.Clock.Now())
 	apimeta.SetStatusCondition(&ec.Status.Conditions, c)
 	return nil

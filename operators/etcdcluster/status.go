@@ -32,9 +32,6 @@ func (s *session) report(ctx context.Context, p plan.Plan) error {
 	if after.Status.Features, err = s.features(ctx); err != nil {
 		return err
 	}
-	if err = s.reportRestore(ctx, after); err != nil {
-		return err
-	}
 	switch {
 	case s.needsWrite(after.Status):
 		if _, err = status.Write(ctx, s.Client, before, after); err == nil {

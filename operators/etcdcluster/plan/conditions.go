@@ -30,11 +30,14 @@ func (c *cluster) storedCondition(conditionType string) metav1.Condition {
 
 // conditions returns all conditions but WorkloadReady.
 func (c *cluster) conditions(s step) []metav1.Condition {
+	var lastError string
 	if c.History.LastError != "" && (len(s.actions) > 0 || s.Reason == v1alpha1.NoSpaceReason) {
-		s.Message += LastErrorPrefix + c.History.LastError
+		lastError = LastErrorPrefix + c.History.LastError
 	}
+	reported := c.withWorkload(s)
+	s.Message, reported.Message = s.Message+lastError, reported.Message+lastError
 	all := []metav1.Condition{c.ready(s), c.available(), c.membersHealthy()}
-	s = c.withWorkload(s)
+	s = reported
 	switch {
 	case s.Stalled:
 		all = append(all, trueCondition(v1alpha1.StalledCondition, s.Reason, s.Message), falseCondition(v1alpha1.ReadyCondition, s.Reason, s.Message))
@@ -47,13 +50,13 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 	return all
 }
 
-// withWorkload picks what to report. WorkloadReady's problem replaces an unset s and, if Stalled, an s that only waits.
+// withWorkload picks what to report. WorkloadReady's problem replaces an unset s and, if Stalled, an s that is not.
 func (c *cluster) withWorkload(s step) step {
 	workload := c.workloadProblem()
 	if workload.Stalled && c.available().Reason == NoQuorumReason { // An older problem must not hide an outage.
 		workload.Message = c.unavailable().Message + "; " + workload.Message
 	}
-	if !s.isSet() || (workload.Stalled && !s.Stalled && len(s.actions) == 0 && c.Cluster.Status.Lock == nil) {
+	if !s.isSet() || (workload.Stalled && !s.Stalled && c.Cluster.Status.Lock == nil) {
 		return workload
 	}
 	return s

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -63,8 +62,7 @@ func (c *cluster) corruptionUndecided(compared int) step {
 }
 
 func (c *cluster) corruptionRemedy() string {
-	return fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either spec.backup.name: "+
-		"<EtcdBackup>, or spec.survivor.member: <a member that you trust>", c.Cluster.Namespace, c.Cluster.Name)
+	return c.adviseRestore("spec.backup.name: <EtcdBackup>, or spec.survivor.member: <a member that you trust>")
 }
 
 func (c *cluster) replaceCorrupt(m member, agreeing []member, why string) step {

@@ -103,8 +103,16 @@ func (c *cluster) dataLost(evidence string) step {
 }
 
 func (c *cluster) restoreRemedy() string {
-	return fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either spec.backup.name: "+
-		"<EtcdBackup>, or spec.empty: true to start without data", c.Cluster.Namespace, c.Cluster.Name)
+	return c.adviseRestore("spec.backup.name: <EtcdBackup>, or spec.empty: true to start without data")
+}
+
+// adviseRestore asks for an EtcdRestore with one of the given sources, unless there is one already.
+func (c *cluster) adviseRestore(sources string) string {
+	if c.storedCondition(v1alpha1.RestoreInProgressCondition).Status != "" {
+		return "wait for the EtcdRestore that the condition " + v1alpha1.RestoreInProgressCondition + " names"
+	}
+	return fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either %s",
+		c.Cluster.Namespace, c.Cluster.Name, sources)
 }
 
 // withoutQuorum explains why no member served a linearizable read.
@@ -200,9 +208,8 @@ func (c *cluster) quorumLost(lost []member, causes string) step {
 	remedy := "bring the members back, or " + c.restoreRemedy()
 	if len(lost) < len(c.voters()) {
 		survivors := slices.DeleteFunc(names(c.voters()), func(name string) bool { return slices.Contains(names(lost), name) })
-		remedy = fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either spec.survivor: {} "+
-			"to continue from the data of %s, or spec.backup.name: <EtcdBackup>. Try it with spec.dryRun: true first",
-			c.Cluster.Namespace, c.Cluster.Name, strings.Join(survivors, " or "))
+		remedy = c.adviseRestore("spec.survivor: {} to continue from the data of " + strings.Join(survivors, " or ") +
+			", or spec.backup.name: <EtcdBackup>. Try it with spec.dryRun: true first")
 	}
 	return stall(v1alpha1.QuorumLostReason, fmt.Sprintf("%d of %d members are lost (%s), so the quorum cannot return; %s",
 		len(lost), len(c.voters()), causes, remedy))

@@ -93,6 +93,37 @@ func TestStalledWorkloadDoesNotHideAnOutage(t *testing.T) {
 	}
 }
 
+func TestStalledWorkloadStaysReportedWhileMembersJoin(t *testing.T) {
+	w := newWorld(1)
+	w.run(5 * time.Second)
+	w.desired, w.cluster.Spec = 3, v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{}}
+	w.cluster.Status.Conditions = append(w.cluster.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: "UnsupportedVersionChange", ObservedGeneration: 1,
+	})
+	for range 60 {
+		w.tick()
+		if _, actions := w.reconcile(10); w.stalledReason() != "UnsupportedVersionChange" {
+			t.Fatalf("at %v, the conditions are %v", actions, w.cluster.Status.Conditions)
+		}
+	}
+	if got := w.cluster.Status.ReadyMembers; got != "3/3" {
+		t.Errorf("%s members are ready", got)
+	}
+}
+
+func TestLossAsksForNoSecondRestore(t *testing.T) {
+	w := newWorld(1)
+	w.run(5 * time.Second)
+	o := w.observe()
+	o.Cluster.Status.Identity.ClusterID = "other"
+	for _, want := range []string{"create an EtcdRestore", "wait for the EtcdRestore"} {
+		if got := apimeta.FindStatusCondition(plan.Decide(o).Conditions, v1alpha1.StalledCondition); got == nil || !strings.Contains(got.Message, want) {
+			t.Errorf("got %+v, want %q", got, want)
+		}
+		apimeta.SetStatusCondition(&o.Cluster.Status.Conditions, metav1.Condition{Type: v1alpha1.RestoreInProgressCondition, Status: metav1.ConditionTrue})
+	}
+}
+
 func TestRecreatedClusterNamesWhyItsMembersDoNotServe(t *testing.T) {
 	w := newWorld(3)
 	waiting, pending := plan.Pod{RunningSince: w.now}, plan.Pod{State: "Unschedulable: no node matches"}
