@@ -109,8 +109,9 @@ func AbnormalConditions(conditions []metav1.Condition) (abnormal []metav1.Condit
 		}
 	}
 	for _, c := range conditions {
-		isTrue := c.Status == metav1.ConditionTrue // Stalled is abnormal if true, other conditions if not true.
-		if c.Type != v1alpha1.ReconcilingCondition && isTrue == (c.Type == v1alpha1.StalledCondition) && !seen[c.Message] {
+		isTrue := c.Status == metav1.ConditionTrue
+		abnormalIfTrue := c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.RestoreInProgressCondition
+		if c.Type != v1alpha1.ReconcilingCondition && isTrue == abnormalIfTrue && !seen[c.Message] {
 			abnormal, seen[c.Message] = append(abnormal, c), true
 		}
 	}

@@ -108,7 +108,7 @@ func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.O
 // restoring comes before a stalled tenant, whose remedy may be the restore that already exists.
 func (e *Explanation) restoring() *Headline {
 	if c := TrueCondition(e.tenantConditions(), v1alpha1.RestoreInProgressCondition); c != nil {
-		return conditionHeadline("Restoring: the tenant's data", c)
+		return &Headline{Summary: "Restore in progress: it replaces the tenant's data", Reason: c.Message}
 	}
 	return nil
 }

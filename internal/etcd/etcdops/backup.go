@@ -7,6 +7,7 @@ import (
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -18,7 +19,9 @@ import (
 func FindBackup(ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster, name string) (*v1alpha1.EtcdBackup, error) {
 	if name != "" {
 		eb := &v1alpha1.EtcdBackup{}
-		if err := c.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: name}, eb); err != nil {
+		if err := c.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: name}, eb); apierrors.IsNotFound(err) {
+			return nil, fmt.Errorf("%w in namespace %s; metapilot etcd status %s lists the cluster's backups", err, ec.Namespace, ec.Name)
+		} else if err != nil {
 			return nil, fmt.Errorf("reading EtcdBackup %s/%s: %w", ec.Namespace, name, err)
 		}
 		return eb, nil

@@ -27,8 +27,8 @@ func DesiredMembers(ec *v1alpha1.EtcdCluster) int {
 func (p *Planner) chooseMemberStrategy(m *Move, node *corev1.Node) {
 	m.Etcd, m.Strategy = p.etcdOf(m.Pod), v1alpha1.MoveMemberStrategy
 	if m.Pod.UID == "" { // a placeholder for a member that has a volume but no pod
-		m.block(v1alpha1.LocalDataReason, "the etcd member is stopped, and its volume is local to the node; wake or restore "+
-			"its cluster, or delete the claim if the data is no longer needed")
+		m.block(v1alpha1.LocalDataReason, "the etcd member is stopped, and its volume is local to the node; %s",
+			unlessRestoring(m.Etcd, "wake or restore its cluster, or delete the claim if the data is no longer needed"))
 	}
 	if m.Etcd == nil {
 		m.block(v1alpha1.EtcdUnavailableReason, "the etcd member has no EtcdCluster that could move it; check its tenant")
@@ -54,8 +54,18 @@ func checkCluster(m *Move) {
 		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum without this member, whose volume is local to "+
 			"the node; if its pod stays pending, cancel the drain and uncordon the node", name)
 	case !available:
-		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum; repair or restore it first", name)
+		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum; %s", name, unlessRestoring(m.Etcd, "repair or restore it first"))
 	}
+}
+
+// unlessRestoring returns the remedy for a cluster that is down, or else the restore that will bring it back. ec may be nil.
+func unlessRestoring(ec *v1alpha1.EtcdCluster, remedy string) string {
+	if ec != nil {
+		if c := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.RestoreInProgressCondition); c != nil {
+			return "waiting for a restore: " + c.Message
+		}
+	}
+	return remedy
 }
 
 // placeSingleMember places the only member of a cluster, which grows to three members for the move. The temporary

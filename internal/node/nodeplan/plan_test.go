@@ -123,6 +123,20 @@ func TestMoves(t *testing.T) {
 	}
 }
 
+func TestRestoreIsNamedInsteadOfARemedy(t *testing.T) {
+	for _, stopped := range []bool{false, true} {
+		c := nodetest.New("a1", "a2", "b1", "c1")
+		ec, pods := c.AddEtcd("t", local, "a1")
+		ec.Status.Conditions = []metav1.Condition{{Type: v1alpha1.RestoreInProgressCondition, Message: "EtcdRestore r"}}
+		if stopped {
+			c.RemovePod(pods[0])
+		}
+		if got := plan(c, selection{Names: []string{"a1"}}).Problem.Message; !strings.HasSuffix(got, "waiting for a restore: EtcdRestore r") {
+			t.Errorf("stopped %t: got %q", stopped, got)
+		}
+	}
+}
+
 func TestSelection(t *testing.T) {
 	c := nodetest.New("a1", "a2", "b1", "b2", "c1")
 	c.AddEtcd("t", local, "a1")

@@ -19,3 +19,13 @@ func TestEachCauseIsShownOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitingRestoreIsAProblemOfAServingCluster(t *testing.T) {
+	got := formatProblems([]metav1.Condition{
+		{Type: "Ready", Status: metav1.ConditionTrue, Reason: "Serving", Message: "etcd has quorum"},
+		{Type: "RestoreInProgress", Status: metav1.ConditionTrue, Reason: "RestoreStalled", Message: "it waits"},
+	})
+	if want := "RestoreStalled: it waits"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
