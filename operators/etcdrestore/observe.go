@@ -222,10 +222,7 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 }
 
 func (r *Reconciler) observeNode(ctx context.Context, s *state, i int32) (err error) {
-	m, pod := &s.Members[i], s.pods[i]
-	if pod == nil || pod.Spec.NodeName == "" {
-		pod = s.lastPod(i)
-	}
+	m, pod := &s.Members[i], cmp.Or(s.pods[i], s.lastPod(i))
 	m.Node = pod.Spec.NodeName
 	if m.Pod.Node != "" {
 		var node *corev1.Node
@@ -238,7 +235,7 @@ func (r *Reconciler) observeNode(ctx context.Context, s *state, i int32) (err er
 	return err
 }
 
-// lastPod stands for the pod of a stopped or unscheduled member, on the node that the EtcdCluster remembers.
+// lastPod stands for the pod of a stopped member, on the node that the EtcdCluster remembers.
 func (s *state) lastPod(i int32) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: s.Names.PodName(i)}}
 	for _, m := range s.Cluster.Status.Members {

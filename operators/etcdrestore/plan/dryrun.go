@@ -56,7 +56,7 @@ func (d *decision) blockerReport() string {
 	if d.TenantPaused {
 		return "; the restore would wait, because the tenant is paused"
 	}
-	if why := d.whyPinned(d.chooseVolume()); why != "" {
+	if why := d.whyVolumeIsPinned(); why != "" {
 		return "; the restore would wait, because " + why
 	}
 	return ""

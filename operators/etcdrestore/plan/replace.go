@@ -196,7 +196,7 @@ func (d *decision) removeOldCluster() phase.Outcome {
 
 // start hands the cluster back to the membership controller, and waits until it serves.
 func (d *decision) start() phase.Outcome {
-	return phase.First(d.checkCluster, d.handOver, d.checkStartable, d.awaitServing)
+	return phase.First(d.checkCluster, d.handOver, d.awaitServing)
 }
 
 func (d *decision) handOver() phase.Outcome {
@@ -218,7 +218,7 @@ func (d *decision) handOver() phase.Outcome {
 func (d *decision) awaitServing() phase.Outcome {
 	serves := func(m Member) bool { return m.HasLeader && m.ClusterID == d.status.ClusterID }
 	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
-	switch current := d.identity().ClusterID; {
+	switch current, problem := d.identity().ClusterID, d.Members[d.ordinal()].Pod.Problem; {
 	case current != "" && current != d.status.ClusterID:
 		return d.fail(ClusterChangedReason, "the cluster ID is %s instead of the restored %s; create a new EtcdRestore "+
 			"if it is still needed", current, d.status.ClusterID)
@@ -228,6 +228,9 @@ func (d *decision) awaitServing() phase.Outcome {
 		return phase.Succeed(RestoredReason, "the data was restored; the cluster serves it once its tenant wakes")
 	case d.deleted():
 		return phase.Succeed(RestoredReason, "the data was restored; the EtcdCluster reports when it serves")
+	case problem.Reason == v1alpha1.UnschedulableReason:
+		problem.Message = "the data was restored, but " + problem.Message
+		return agentpod.Block(problem)
 	case stalled != nil:
 		return d.waitOrStall(ClusterUnavailableReason, "the data was restored, but the cluster is stalled: "+stalled.Message)
 	case d.settling(): // Members that are not ready yet are no problem to report.

@@ -28,14 +28,15 @@ func (d *decision) chooseVolume() int32 {
 
 // checkVolume stalls while no pod could write the data. A dry run goes on, unless it has to read that volume.
 func (d *decision) checkVolume() phase.Outcome {
-	if why := d.whyPinned(d.chooseVolume()); why != "" && (ReplacesData(d.Restore) || d.spec.Survivor != nil) {
+	if why := d.whyVolumeIsPinned(); why != "" && (ReplacesData(d.Restore) || d.spec.Survivor != nil) {
 		return phase.Stall(v1alpha1.UnschedulableReason, "the restore waits, because "+why+
 			". It goes on by itself then, or once a drain has added another member; delete this EtcdRestore to prevent that")
 	}
 	return phase.Proceed()
 }
 
-func (d *decision) whyPinned(ordinal int32) string {
+func (d *decision) whyVolumeIsPinned() string {
+	ordinal := d.chooseVolume()
 	if m := d.Members[ordinal]; m.Pinned {
 		return fmt.Sprintf("the volume of %s is local to node %s, which takes no new pods; uncordon or untaint the node, "+
 			"after canceling any drain of it", d.Names.PodName(ordinal), m.Node)
@@ -46,13 +47,4 @@ func (d *decision) whyPinned(ordinal int32) string {
 // hasBetterVolume reports whether the chosen volume's node was cordoned after the choice, and another volume can be used.
 func (d *decision) hasBetterVolume() bool {
 	return d.Members[d.ordinal()].Pinned && d.chooseVolume() != d.ordinal()
-}
-
-// checkStartable stalls if the node of the restored volume was cordoned before the member could start on it.
-func (d *decision) checkStartable() phase.Outcome {
-	why, pod := d.whyPinned(d.ordinal()), d.Members[d.ordinal()].Pod
-	if why != "" && pod.Problem.Reason == v1alpha1.UnschedulableReason && !d.deleted() {
-		return phase.Stall(v1alpha1.UnschedulableReason, "the data was restored, but "+why)
-	}
-	return phase.Proceed()
 }

@@ -189,14 +189,14 @@ cases:
     members: [{hasLeader: true, clusterID: b2}]
   want: Starting Reconciling/ClusterUnavailable []
   message: "the cluster is stalled: the cause"
-- name: a node that was cordoned after the seeding is named at once
+- name: a restored member that finds no node is reported with its remedy
   given:
     restore: {status: {phase: Starting, clusterID: b2}}
     cluster: {status: {lock: null, identity: {clusterID: b2}}}
     prepare: {exists: false}
-    members: [{hasClaim: true, pinned: true, node: n1, pod: {exists: true, problem: {reason: Unschedulable}}}]
+    members: [{hasClaim: true, pod: {exists: true, problem: {reason: Unschedulable, message: uncordon}}}]
   want: Starting Stalled/Unschedulable []
-  message: node n1, which takes no new pods; uncordon
+  message: the data was restored, but uncordon
 - name: an old Ready condition is not success
   given:
     restore: {status: {phase: Starting, clusterID: b2}}
