@@ -104,8 +104,7 @@ func Decide(o Observed) Plan {
 		}
 	}
 	slices.SortFunc(runs, func(a, b *run) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()),
-			a.Operation.CreationTimestamp.Compare(b.Operation.CreationTimestamp.Time), cmp.Compare(a.name(), b.name()))
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), phase.CompareAge(a.Operation, b.Operation))
 	})
 	var p Plan
 	for _, r := range runs {
