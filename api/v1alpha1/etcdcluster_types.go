@@ -126,8 +126,8 @@ type EtcdMaintenance struct {
 	//
 	// +optional
 	Paused bool `json:"paused,omitempty"`
-	// ReplaceAfter is how long a member may be unreachable before it is replaced. A member whose data is known to be
-	// lost or corrupt is replaced at once. Defaults to 10m.
+	// ReplaceAfter is how long a member may be unhealthy before it is replaced. A member whose data is known to be
+	// lost or corrupt is replaced at once, and one whose pod is ready is kept. Defaults to 10m.
 	//
 	// +kubebuilder:default="10m"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('10s')",message="must be a duration of at least 10s, such as 10m"

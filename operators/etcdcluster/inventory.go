@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
@@ -111,7 +112,7 @@ func claimOf(claim *corev1.PersistentVolumeClaim) *plan.Claim {
 func (s *session) podOf(pod *corev1.Pod) *plan.Pod {
 	p := &plan.Pod{
 		UID: string(pod.UID), Created: pod.CreationTimestamp.Time, Terminating: !pod.DeletionTimestamp.IsZero(),
-		Joinable: s.isJoinable(pod.Spec), State: "starting",
+		Joinable: s.isJoinable(pod.Spec), Ready: nodefit.IsPodReady(pod), State: "starting",
 	}
 	if c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse); c != nil {
 		p.State = c.Reason + ": " + c.Message

@@ -56,7 +56,8 @@ func init() { metrics.Registry.MustRegister(operations) }
 // shouldHaveQuorum is false for a cluster that has never started. A failed first start is reported as Stalled instead.
 func shouldHaveQuorum(ec *v1alpha1.EtcdCluster) bool {
 	available := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.AvailableCondition)
-	return ec.Spec.Imported != nil || ec.Status.Identity != nil || available != nil && available.Reason == plan.NoQuorumReason
+	return ec.Spec.Imported != nil || ec.Status.Identity != nil ||
+		available != nil && (available.Reason == plan.NoQuorumReason || available.Reason == plan.UnreachableReason)
 }
 
 func recordMetrics(ec *v1alpha1.EtcdCluster, tenant *v1alpha1.TenantCluster, p plan.Plan) {

@@ -208,7 +208,8 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	m := &s.Members[i]
 	m.Pod = agentpod.StateOf(s.pods[i], s.Now)
 	if pod := s.pods[i]; pod != nil {
-		m.Empty, m.Damaged = etcdset.ReadPod(pod).Empty, slices.ContainsFunc(pod.Status.ContainerStatuses, foundDamage)
+		state := etcdset.ReadPod(pod)
+		m.Ready, m.Empty, m.Damaged = state.Ready, state.Empty, slices.ContainsFunc(pod.Status.ContainerStatuses, foundDamage)
 	}
 	if claim := s.claims[i]; claim != nil && claim.DeletionTimestamp == nil {
 		m.HasClaim, m.RestoredBy = true, claim.Annotations[plan.UIDAnnotation]

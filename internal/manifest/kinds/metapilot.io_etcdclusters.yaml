@@ -328,8 +328,8 @@ spec:
                   replaceAfter:
                     default: 10m
                     description: |-
-                      ReplaceAfter is how long a member may be unreachable before it is replaced. A member whose data is known to be
-                      lost or corrupt is replaced at once. Defaults to 10m.
+                      ReplaceAfter is how long a member may be unhealthy before it is replaced. A member whose data is known to be
+                      lost or corrupt is replaced at once, and one whose pod is ready is kept. Defaults to 10m.
                     type: string
                     x-kubernetes-validations:
                     - message: must be a duration of at least 10s, such as 10m

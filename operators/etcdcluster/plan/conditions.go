@@ -53,7 +53,7 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 // withWorkload picks what to report. WorkloadReady's problem replaces an unset s and, if Stalled, an s that is not.
 func (c *cluster) withWorkload(s step) step {
 	workload := c.workloadProblem()
-	if workload.Stalled && c.available().Reason == NoQuorumReason { // An older problem must not hide an outage.
+	if workload.Stalled && slices.Contains([]string{NoQuorumReason, UnreachableReason}, c.available().Reason) { // An older problem must not hide an outage.
 		workload.Message = c.unavailable().Message + "; " + workload.Message
 	}
 	if !s.isSet() || (workload.Stalled && !s.Stalled && c.Cluster.Status.Lock == nil) {
@@ -92,6 +92,9 @@ func (c *cluster) available() metav1.Condition {
 	}
 	if s := firstOf(c.unresolved, c.notStarted, c.waking); s.isSet() {
 		return falseCondition(v1alpha1.AvailableCondition, s.Reason, s.Message)
+	}
+	if slices.ContainsFunc(c.presumedVoters(), c.isUnreachable) {
+		return falseCondition(v1alpha1.AvailableCondition, UnreachableReason, "the operator cannot reach the members whose pods are ready")
 	}
 	return falseCondition(v1alpha1.AvailableCondition, NoQuorumReason, "no member served a linearizable read")
 }

@@ -228,6 +228,10 @@ func (c *cluster) stillUnrecoverable() step {
 func (c *cluster) unresolved() step { return step{Problem: *cmp.Or(c.Unresolved, &Problem{})} }
 
 func (c *cluster) unavailable() step {
+	if voters := c.presumedVoters(); slices.ContainsFunc(voters, c.isUnreachable) {
+		_, causes := c.withCause(voters, c.whyUnhealthy)
+		return progress(UnreachableReason, "etcd may still have quorum; check the cluster DNS and NetworkPolicies: "+causes)
+	}
 	if len(c.members) > 0 && !c.imported() {
 		return progress(NoQuorumReason, "etcd has no quorum: "+c.unhealthySummary())
 	}

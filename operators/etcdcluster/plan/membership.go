@@ -72,7 +72,7 @@ func (c *cluster) whyUnresponsive(m member) string {
 	}
 	limit := c.replaceAfter()
 	if m.Pod.running() && c.hasElapsed(m.Pod.RunningSince, limit) && c.hasElapsed(m.unhealthySince, limit) &&
-		!c.isLeader(m) {
+		!c.isLeader(m) && !c.isUnreachable(m) {
 		return fmt.Sprintf("it has been running but unhealthy for more than %s", limit)
 	}
 	return ""
@@ -137,24 +137,22 @@ func (c *cluster) joinReason() string {
 	return v1alpha1.ScalingUpReason
 }
 
-// removeExcess removes one voter whose ordinal is not desired: an unhealthy one if there is one, or else the highest.
+// removeExcess removes one voter whose ordinal is not desired: a failed one if there is one, or else the highest.
 func (c *cluster) removeExcess() step {
 	excess := c.filter(func(m member) bool { return !m.Learner && m.ordinal >= c.Desired })
 	if _, atRisk := c.find(isLosingVolume); atRisk || len(excess) == 0 { // evacuate handles a deleted volume first.
 		return step{}
 	}
 	m := excess[len(excess)-1]
-	if i := slices.IndexFunc(excess, func(m member) bool { return !m.healthy }); i >= 0 {
-		m = excess[i]
-	}
-	others := without(c.healthyVoters(), m)
-	if m.healthy && len(others) < len(c.voters())-1 {
+	switch failed := slices.IndexFunc(excess, func(m member) bool { return !m.healthy && !c.isUnreachable(m) }); {
+	case failed >= 0:
+		m = excess[failed]
+	case len(c.healthyVoters()) < len(c.voters()):
 		return progress(MemberUnhealthyReason, "the scale-down waits for all members to be healthy: "+c.unhealthySummary())
-	}
-	if m.healthy && c.awaitsClients() {
+	case c.awaitsClients():
 		return progress(WaitingForClientsReason, "waiting for the API servers to stop using "+m.name)
 	}
-	return progress(v1alpha1.ScalingDownReason, "removing "+m.name, c.remove(m, others))
+	return progress(v1alpha1.ScalingDownReason, "removing "+m.name, c.remove(m, without(c.healthyVoters(), m)))
 }
 
 // freeCapacity lets a scale-down go ahead of a join while three voters remain, because the learner may need the capacity.

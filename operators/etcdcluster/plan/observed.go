@@ -101,6 +101,8 @@ type Pod struct {
 	// RunningSince is when the etcd container started. It is zero if the container is not running.
 	RunningSince time.Time
 	Restarts     int32
+	// Ready is the pod's condition. The kubelet's probe passes only if the member serves a linearizable read.
+	Ready bool
 	// Fault classifies the container's last exit, which may precede a successful start.
 	Fault Fault
 	// State describes why the container is not running.

@@ -73,6 +73,9 @@ func (w *world) changeMembers(a plan.Action, i int32) {
 			w.violate("%s was promoted while it may still start empty", a.Name)
 		}
 		w.memberAt(i).Learner = false
+		if w.slots[i].lagging { // A learner that has only just fallen behind looks healthy, also to etcd's own check.
+			return
+		}
 	case plan.RemoveMember:
 		if a.MemberID == w.leader {
 			w.violate("the leader %s was removed", a.Name)
@@ -116,7 +119,8 @@ var faults = map[string]func(*slot){
 	"crash":        func(s *slot) { s.crashing = true },
 	"partition":    func(s *slot) { s.partitioned = true },
 	"lag":          func(s *slot) { s.lagging = true },
-	"heal":         func(s *slot) { s.crashing, s.partitioned, s.lagging = false, false, false },
+	"hide":         func(s *slot) { s.hidden = true },
+	"heal":         func(s *slot) { s.crashing, s.partitioned, s.lagging, s.hidden = false, false, false, false },
 	"node-up":      func(s *slot) { s.node.Down = false },
 }
 

@@ -95,7 +95,7 @@ func (r *randomRun) note(format string, args ...any) {
 
 func (r *randomRun) disturb() {
 	i := r.random.Int32N(int32(len(r.slots)))
-	transient := []string{"kill-pod", "crash", "partition", "lag"}
+	transient := []string{"kill-pod", "crash", "partition", "lag", "hide"}
 	destructive := []string{"delete-claim", "lose-volume", "wipe", "damage", "fill-disk", "node-down"}
 	switch kind := r.random.IntN(10); {
 	case kind == 0:

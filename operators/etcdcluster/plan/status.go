@@ -122,6 +122,8 @@ func (c *cluster) whyNotResponding(m member) string {
 		return "it was not probed"
 	case c.Probes[i].Error == "":
 		return "another member or cluster responds at its endpoint"
+	case c.isUnreachable(m):
+		return "its pod is ready, but the operator cannot reach it: " + c.Probes[i].Error
 	}
 	return "it does not respond: " + c.Probes[i].Error
 }

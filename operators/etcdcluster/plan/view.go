@@ -144,6 +144,13 @@ func (c *cluster) isHealthy(m member) bool {
 	return m.probe.Linearized
 }
 
+// isUnreachable reports whether a member serves the kubelet, but not the operator. The fault is then on the way to it, such
+// as in the cluster's DNS, and says nothing about the member or the quorum.
+func (c *cluster) isUnreachable(m member) bool {
+	failed := func(p Probe) bool { return p.Endpoint == m.endpoint && p.Error != "" }
+	return m.Pod != nil && m.Pod.Ready && whyNotRunning(m) == "" && slices.ContainsFunc(c.Probes, failed)
+}
+
 func keep(members []member, match func(member) bool) []member {
 	return slices.DeleteFunc(slices.Clone(members), func(m member) bool { return !match(m) })
 }

@@ -51,6 +51,8 @@ type slot struct {
 	node      plan.Node
 	// crashing makes etcd exit whatever its data, as a bad flag does.
 	crashing, partitioned, lagging bool
+	// hidden members serve, but the operator cannot connect to them.
+	hidden bool
 	// inconsistent is the result of etcd's initial corruption check.
 	inconsistent bool
 }
@@ -143,6 +145,11 @@ func (w *world) tick() {
 		w.runStatefulSet(i)
 	}
 	w.runRaft()
+	for i := range int32(len(w.slots)) {
+		if s, m := &w.slots[i], w.memberAt(i); s.pod != nil && !s.node.Down { // A lost kubelet leaves its last report.
+			s.pod.Ready = m != nil && w.leader != 0 && w.isUp(*m) && !m.Learner
+		}
+	}
 }
 
 func (w *world) removeEnded(i int32) {
@@ -280,7 +287,7 @@ func (w *world) observe() plan.Observed {
 
 func (w *world) probe(i int32) plan.Probe {
 	s, m := &w.slots[i], w.memberAt(i)
-	if !s.isReachable() || m == nil || m.Name == "" {
+	if !s.isReachable() || s.hidden || m == nil || m.Name == "" {
 		return plan.Probe{Endpoint: names.ClientURL(i), Error: "the request timed out"}
 	}
 	p := plan.Probe{

@@ -156,13 +156,30 @@ func (d *decision) checkQuorum() phase.Outcome {
 	case d.Cluster.Status.Hibernated:
 		return d.fail(ClusterUnavailableReason, "the tenant hibernates, so its members cannot be compared; wake it, "+
 			"and create a new EtcdRestore if the quorum does not return")
-	case !d.hasLeader() && !d.clusterServes(), d.spec.Survivor.Member != "" && d.isCorrupt():
+	case d.spec.Survivor.Member != "" && d.isCorrupt():
 		return phase.Proceed()
+	case !d.hasLeader() && !d.clusterServes():
+		return d.checkNoPodIsReady()
 	case !d.hasLeader() && d.settling():
 		return d.wait("no member reports a leader; waiting for the EtcdCluster to confirm that quorum is lost")
 	}
 	return d.fail(ClusterHasQuorumReason, "the cluster has quorum, so recovery from one member could only lose writes; "+
 		"failed members are replaced automatically")
+}
+
+// checkNoPodIsReady protects a quorum that the operator cannot reach. It waits first, because the pods of a node that has
+// failed stay ready for up to a minute.
+func (d *decision) checkNoPodIsReady() phase.Outcome {
+	i := slices.IndexFunc(d.Members[:], func(m Member) bool { return m.Ready && !m.NodeDown })
+	if i < 0 {
+		return phase.Proceed()
+	}
+	evidence := "the pod of " + d.Names.PodName(int32(i)) + " is ready"
+	if d.settling() {
+		return d.wait("no member reports a leader, but %s; waiting for the kubelet to confirm that quorum is lost", evidence)
+	}
+	return d.fail(ClusterHasQuorumReason, "%s, so the cluster has quorum, and recovery from one member could only lose "+
+		"writes; the operator cannot reach it, so check the cluster DNS and NetworkPolicies", evidence)
 }
 
 // isCorrupt reports whether the members have different data, and only a user can tell which is right.

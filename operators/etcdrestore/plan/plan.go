@@ -113,6 +113,8 @@ type Workload struct {
 type Member struct {
 	Pod      agentpod.State `json:"pod"`
 	NodeDown bool           `json:"nodeDown"`
+	// Ready is the pod's condition. The kubelet's probe passes only if the member serves a linearizable read.
+	Ready bool `json:"ready"`
 	// Pinned is true if the volume is local to Node, on which the member runs or last ran, and that takes no new pods.
 	Pinned bool   `json:"pinned"`
 	Node   string `json:"node"`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -52,7 +53,7 @@ func (b *boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, fmt.Errorf("%w: it takes more than %d requests", ErrExceeded, limit)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
-	response, err := b.next.RoundTrip(r.WithContext(ctx))
+	response, err := b.send(r.WithContext(ctx))
 	if err != nil {
 		cancel()
 		return nil, err
@@ -61,6 +62,19 @@ func (b *boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	body.streamed = r.URL.Path == "/metrics" && response.StatusCode == http.StatusOK
 	response.Body = body
 	return response, nil
+}
+
+// send adds the cause to the error of a request that ends while it waits for DNS, which would read like a slow tenant.
+func (b *boundedTransport) send(r *http.Request) (*http.Response, error) {
+	var resolving atomic.Bool
+	response, err := b.next.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{
+		DNSStart: func(httptrace.DNSStartInfo) { resolving.Store(true) },
+		DNSDone:  func(httptrace.DNSDoneInfo) { resolving.Store(false) },
+	})))
+	if err != nil && resolving.Load() {
+		return nil, fmt.Errorf("the meta cluster's DNS does not respond: %w", err)
+	}
+	return response, err
 }
 
 func (b *boundedTransport) releaseSlots() {

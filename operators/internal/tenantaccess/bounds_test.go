@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -129,5 +130,31 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	})
 	if _, err := api.RESTClient().Get().AbsPath("/first").DoRaw(t.Context()); err == nil {
 		t.Error("a redirect is no error")
+	}
+}
+
+func TestTimeoutNamesASilentDNSServer(t *testing.T) {
+	silent, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "udp", silent.LocalAddr().String())
+	}}
+	tc := &v1alpha1.TenantCluster{Status: v1alpha1.TenantClusterStatus{Namespace: "tc-a"}}
+	withoutDNS, err := Open(tc, nil, WithDialer((&net.Dialer{Resolver: resolver}).DialContext))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer withoutDNS.Close()
+	slow, _ := openTo(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	for c, want := range map[*Connection]bool{withoutDNS: true, slow: false} {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		_, err := c.Clientset().CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "DNS does not respond") != want {
+			t.Errorf("got %v, want a timeout that names DNS: %t", err, want)
+		}
 	}
 }

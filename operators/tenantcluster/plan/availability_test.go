@@ -30,6 +30,16 @@ func TestReadyFollowsAnEndpointThatHasAnswered(t *testing.T) {
 	w.expect(t, 0, "Ready")
 }
 
+func TestUnreachableEtcdIsNotReportedAsDown(t *testing.T) {
+	w := inspectedWorld()
+	w.o = withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+	apimeta.SetStatusCondition(&w.o.EtcdCluster.Status.Conditions, tenant.ConditionFalse(v1alpha1.AvailableCondition, "Unreachable", ""))
+	w.o.EtcdCluster.Status.Members[0].Healthy = false
+	if got := reasonOf(DecideTenant(w.o, w.c).Status.Conditions, v1alpha1.EtcdClusterHealthyCondition); got != "Unreachable" {
+		t.Errorf("EtcdClusterHealthy has the reason %s", got)
+	}
+}
+
 func TestReadyBracketsAnIPv6Endpoint(t *testing.T) {
 	w := inspectedWorld()
 	w.o.Tenant.Spec.ControlPlaneEndpoint = &v1alpha1.Endpoint{Host: "2001:db8::1", Port: 6443}

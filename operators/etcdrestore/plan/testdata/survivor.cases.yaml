@@ -81,3 +81,17 @@ cases:
 - name: silent members of a Ready cluster prove nothing
   given: {cluster: {status: {conditions: [{type: Ready, status: "True"}]}}}
   want: Verifying Reconciling/Verifying []
+- name: a ready pod shows a quorum that the operator cannot reach
+  given: {members: [{pod: {exists: true}, ready: true}, {}, {}], restore: {spec: {dryRun: false}}}
+  want: Verifying Reconciling/Verifying []
+  message: the pod of etcd-0 is ready
+- name: a pod that stays ready ends the request, also for a named member
+  given:
+    now: "2026-01-01T00:03:00Z"
+    members: [{ready: true}, {}, {}]
+    restore: {spec: {dryRun: false, survivor: {member: etcd-1}}}
+  want: Failed Stalled/ClusterHasQuorum []
+  message: cluster DNS and NetworkPolicies
+- name: the last report from a lost node shows no quorum
+  given: {members: [{ready: true, nodeDown: true}, {}, {}], restore: {spec: {dryRun: false}}}
+  want: Stopping Reconciling/Stopping []

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	clusterplan "github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
@@ -87,9 +88,12 @@ func (e Etcd) Healthy(notReady string) metav1.Condition {
 		}
 	}
 	_, alarm := e.DBSizeAndAlarm()
+	available := cmp.Or(tenant.FindCondition(e.Status().Conditions, v1alpha1.AvailableCondition), &metav1.Condition{})
 	switch count, lock := e.Summary().ReadyMembers, e.Status().Lock; {
 	case lock != nil:
 		return tenant.ConditionFalse(kind, "NotReady", lock.Kind+" "+lock.Name+" has stopped the members")
+	case available.Reason == clusterplan.UnreachableReason:
+		return tenant.ConditionFalse(kind, available.Reason, available.Message)
 	case len(e.Status().Members) == 0 || !slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.Running }):
 		return tenant.ConditionFalse(kind, "NotReady", notReady)
 	case alarm != "":
