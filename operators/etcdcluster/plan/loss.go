@@ -108,11 +108,8 @@ func (c *cluster) restoreRemedy() string {
 
 // adviseRestore asks for an EtcdRestore with one of the given sources, unless there is one already.
 func (c *cluster) adviseRestore(sources string) string {
-	if c.storedCondition(v1alpha1.RestoreInProgressCondition).Status != "" {
-		return "wait for the EtcdRestore that the condition " + v1alpha1.RestoreInProgressCondition + " names"
-	}
-	return fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either %s",
-		c.Cluster.Namespace, c.Cluster.Name, sources)
+	return etcdset.AdviseRestore(c.Cluster.Status.Conditions, fmt.Sprintf(
+		"create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either %s", c.Cluster.Namespace, c.Cluster.Name, sources))
 }
 
 // withoutQuorum explains why no member served a linearizable read.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -49,9 +50,17 @@ func (p Problem) Recheck() time.Duration {
 }
 
 // WaitingForRestore is the problem of a cluster that has no data yet, and is to get it from a backup.
-func WaitingForRestore() Problem {
-	return Problem{v1alpha1.WaitingForRestoreReason,
-		"initialData is Restore, so the cluster does not start empty; create an EtcdRestore with metapilot etcd restore"}
+func WaitingForRestore(ec *v1alpha1.EtcdCluster) Problem {
+	return Problem{v1alpha1.WaitingForRestoreReason, "initialData is Restore, so the cluster does not start empty; " +
+		AdviseRestore(ec.Status.Conditions, "create an EtcdRestore with metapilot etcd restore")}
+}
+
+// AdviseRestore returns a remedy that asks for an EtcdRestore, unless the conditions report one that is in progress.
+func AdviseRestore(conditions []metav1.Condition, remedy string) string {
+	if apimeta.FindStatusCondition(conditions, v1alpha1.RestoreInProgressCondition) != nil {
+		return "wait for the EtcdRestore that the condition " + v1alpha1.RestoreInProgressCondition + " names"
+	}
+	return remedy
 }
 
 func (w Workload) dataProblem() Problem {
@@ -59,10 +68,10 @@ func (w Workload) dataProblem() Problem {
 	case w.missingData() == "" || status.Lock != nil:
 		return Problem{}
 	case w.Spec.AwaitsRestore && status.Identity == nil:
-		return WaitingForRestore()
+		return WaitingForRestore(w.Cluster)
 	}
-	return Problem{v1alpha1.DataLostReason,
-		"the cluster has had data, but " + w.missingData() + "; restore the volumes, or create an EtcdRestore"}
+	return Problem{v1alpha1.DataLostReason, "the cluster has had data, but " + w.missingData() + "; " +
+		AdviseRestore(w.Cluster.Status.Conditions, "restore the volumes, or create an EtcdRestore")}
 }
 
 // rollbackProblem reports nothing while the owner withholds the template, because the spec may have been corrected.

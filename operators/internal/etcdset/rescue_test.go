@@ -24,7 +24,11 @@ func TestConditionFollowsThePodsWhileNoSpecIsApplied(t *testing.T) {
 	}{
 		"healthy":   {change: func(*Workload) {}},
 		"lost data": {change: loseData, reason: v1alpha1.DataLostReason},
-		"rescue":    {change: crash, restart: "etcd-0", reason: ProgressingReason, text: "while it is paused; etcd-0: OOMKilled"},
+		"lost data with a restore": {reason: v1alpha1.DataLostReason, text: "; wait for the EtcdRestore", change: func(w *Workload) {
+			loseData(w)
+			w.Cluster.Status.Conditions = append(w.Cluster.Status.Conditions, metav1.Condition{Type: v1alpha1.RestoreInProgressCondition})
+		}},
+		"rescue": {change: crash, restart: "etcd-0", reason: ProgressingReason, text: "while it is paused; etcd-0: OOMKilled"},
 		"rescue on a cordoned node": {
 			change: func(w *Workload) { crash(w); w.Pods[0].Pinned = true }, reason: ProgressingReason, text: "local to node n1",
 		},

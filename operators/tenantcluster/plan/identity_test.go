@@ -243,6 +243,17 @@ func TestLocate(t *testing.T) {
 	}
 }
 
+func TestLostNamespaceAsksForNoSecondRestore(t *testing.T) {
+	tc := testTenant()
+	tc.Spec.InitialData = v1alpha1.InitialDataRestore
+	for _, want := range []string{"create an EtcdRestore", "wait for the EtcdRestore"} {
+		if got := locate.StallOf(Locate(tc, Evidence{}, NamespaceMissing)).Message; !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+		tc.Status.Conditions = append(tc.Status.Conditions, tenant.ConditionTrue(v1alpha1.RestoreInProgressCondition, "Verifying", ""))
+	}
+}
+
 func TestTenantWithOtherDataIsNeverReady(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*Observed)

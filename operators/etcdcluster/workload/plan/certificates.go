@@ -81,7 +81,7 @@ func caProblem(o Observed) problem {
 	for _, name := range CASecrets(o.Cluster) {
 		switch ca, exists := o.Certificates[name]; {
 		case !exists && o.StatefulSet == nil && awaitsRestore(o):
-			return etcdset.WaitingForRestore()
+			return etcdset.WaitingForRestore(o.Cluster)
 		case !exists && dataEvidence(o) == "":
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
 				"Secret %s was deleted while the cluster was starting; delete StatefulSet %s to get a new CA",

@@ -167,6 +167,8 @@ func (e Etcd) DataLoss() tenant.Fault {
 		return stalled
 	case workload.Reason != v1alpha1.DataLostReason && workload.Reason != v1alpha1.WaitingForRestoreReason:
 		return tenant.Fault{}
+	case tenant.FindCondition(e.Status().Conditions, v1alpha1.RestoreInProgressCondition) != nil:
+		return tenant.Stall(workload.Reason, workload.Message)
 	case tenant.AwaitsFirstRestore(e.Tenant) && e.KnownIdentity() == nil:
 		return tenant.Stall(v1alpha1.WaitingForRestoreReason,
 			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore with "+restore)

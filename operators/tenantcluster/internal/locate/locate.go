@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -180,19 +181,18 @@ func notOwnedFault(t *v1alpha1.TenantCluster, e Evidence, name string) tenant.Fa
 }
 
 func lostNamespaceFault(t *v1alpha1.TenantCluster, e Evidence) tenant.Fault {
+	restore := etcdset.AdviseRestore(t.Status.Conditions, "create an EtcdRestore with "+tenant.RestoreCommand(t, t.Name))
 	withoutCredentials := "only if that fails with CredentialsMissing, because an unencrypted backup has no CAs, " +
 		credential.RegenerateRemedy(t, credential.AuthorityNames())
 	switch {
 	case e.Restored != nil:
 		return credential.RejectedFault(t, e.Restored.Fault)
 	case tenant.AwaitsFirstRestore(t):
-		return tenant.Stall(v1alpha1.WaitingForRestoreReason,
-			"spec.initialData is Restore; create an EtcdRestore with "+tenant.RestoreCommand(t, t.Name)+"; "+withoutCredentials)
+		return tenant.Stall(v1alpha1.WaitingForRestoreReason, "spec.initialData is Restore; "+restore+"; "+withoutCredentials)
 	}
 	return tenant.Stall(v1alpha1.NamespaceLostReason, fmt.Sprintf(
-		"the tenant has existed before, but its namespace %s is missing; restore the namespace, or create an "+
-			"EtcdRestore with %s; %s; %s",
-		cmp.Or(knownNamespace(t, e), "tc-"+t.Name+"-*"), tenant.RestoreCommand(t, t.Name), withoutCredentials, startOverRemedy(t)))
+		"the tenant has existed before, but its namespace %s is missing; restore the namespace, or %s; %s; %s",
+		cmp.Or(knownNamespace(t, e), "tc-"+t.Name+"-*"), restore, withoutCredentials, startOverRemedy(t)))
 }
 
 func startOverRemedy(t *v1alpha1.TenantCluster) string {
