@@ -260,6 +260,9 @@ const (
 	VolumeDeletedReason = "VolumeDeleted"
 )
 
+// UnreachableReason on an EtcdCluster's Available condition means that members are ready, but the operator cannot reach them.
+const UnreachableReason = "Unreachable"
+
 // Reasons for which an EtcdCluster is Reconciling, and during which no healthy member may be restarted.
 const (
 	// ScalingUpReason means that a member is being added.

@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
@@ -46,10 +47,13 @@ func (p *Planner) chooseMemberStrategy(m *Move, node *corev1.Node) {
 
 func checkCluster(m *Move) {
 	name := m.Etcd.Namespace + "/" + m.Etcd.Name
-	available := apimeta.IsStatusConditionTrue(m.Etcd.Status.Conditions, v1alpha1.AvailableCondition)
+	condition := apimeta.FindStatusCondition(m.Etcd.Status.Conditions, v1alpha1.AvailableCondition)
+	available := condition != nil && condition.Status == metav1.ConditionTrue
 	switch {
 	case m.Etcd.Spec.Maintenance.Paused:
 		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has spec.maintenance.paused set; unset it", name)
+	case condition != nil && condition.Reason == v1alpha1.UnreachableReason:
+		m.block(v1alpha1.EtcdUnavailableReason, "the operator cannot reach EtcdCluster %s; check the cluster DNS and NetworkPolicies", name)
 	case !available && m.Pod.Spec.NodeName == "":
 		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum without this member, whose volume is local to "+
 			"the node; if its pod stays pending, cancel the drain and uncordon the node", name)

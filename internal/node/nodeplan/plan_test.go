@@ -137,6 +137,16 @@ func TestRestoreIsNamedInsteadOfARemedy(t *testing.T) {
 	}
 }
 
+func TestUnreachableClusterIsNotToBeRestored(t *testing.T) {
+	c := nodetest.New("a1", "a2", "b1", "c1")
+	ec, _ := c.AddEtcd("t", local, "a1", "b1", "c1")
+	ec.Status.Conditions = []metav1.Condition{{Type: v1alpha1.AvailableCondition, Status: "False", Reason: v1alpha1.UnreachableReason}}
+	got := plan(c, selection{Names: []string{"a1"}}).Problem
+	if got.Reason != v1alpha1.EtcdUnavailableReason || !strings.Contains(got.Message, "DNS") || strings.Contains(got.Message, "restore") {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestSelection(t *testing.T) {
 	c := nodetest.New("a1", "a2", "b1", "b2", "c1")
 	c.AddEtcd("t", local, "a1")

@@ -111,7 +111,7 @@ const (
 	StartingReason           = "Starting"
 	VolumeStuckReason        = "VolumeStuck"
 	NoQuorumReason           = "NoQuorum"
-	UnreachableReason        = "Unreachable"
+	UnreachableReason        = v1alpha1.UnreachableReason
 	MemberUnhealthyReason    = "MemberUnhealthy"
 	UnknownMemberReason      = "UnknownMember"
 	WaitingForTemplateReason = "WaitingForTemplate"

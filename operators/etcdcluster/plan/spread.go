@@ -12,7 +12,7 @@ import (
 // quorumSpread warns if the loss of one node or zone would cost the quorum. Nodes without a zone label are in no zone.
 func (c *cluster) quorumSpread() metav1.Condition {
 	const conditionType = v1alpha1.QuorumSpreadCondition
-	if c.Desired == 1 {
+	if c.Desired == 1 && len(c.voters()) <= 1 {
 		return falseCondition(conditionType, SingleMemberReason, "the only member is a single point of failure; use 3 members")
 	}
 	_, unscheduled := c.find(func(m member) bool { return m.Node.Name == "" })

@@ -217,8 +217,7 @@ func (d *decision) handOver() phase.Outcome {
 
 func (d *decision) awaitServing() phase.Outcome {
 	serves := func(m Member) bool { return m.HasLeader && m.ClusterID == d.status.ClusterID }
-	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
-	switch current, problem := d.identity().ClusterID, d.Members[d.ordinal()].Pod.Problem; {
+	switch current := d.identity().ClusterID; {
 	case current != "" && current != d.status.ClusterID:
 		return d.fail(ClusterChangedReason, "the cluster ID is %s instead of the restored %s; create a new EtcdRestore "+
 			"if it is still needed", current, d.status.ClusterID)
@@ -228,11 +227,23 @@ func (d *decision) awaitServing() phase.Outcome {
 		return phase.Succeed(RestoredReason, "the data was restored; the cluster serves it once its tenant wakes")
 	case d.deleted():
 		return phase.Succeed(RestoredReason, "the data was restored; the EtcdCluster reports when it serves")
+	}
+	return d.explainWait()
+}
+
+// explainWait reports why the restored cluster does not serve yet.
+func (d *decision) explainWait() phase.Outcome {
+	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
+	available := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.AvailableCondition)
+	switch problem := d.Members[d.ordinal()].Pod.Problem; {
 	case problem.Reason == v1alpha1.UnschedulableReason:
 		problem.Message = "the data was restored, but " + problem.Message
 		return agentpod.Block(problem)
 	case stalled != nil:
 		return d.waitOrStall(ClusterUnavailableReason, "the data was restored, but the cluster is stalled: "+stalled.Message)
+	case available != nil && available.Reason == v1alpha1.UnreachableReason:
+		return d.waitOrStall(ClusterUnavailableReason, "the data was restored and a member is ready, but the operator does not "+
+			"reach it yet; if this lasts, check the cluster DNS and NetworkPolicies")
 	case d.settling(): // Members that are not ready yet are no problem to report.
 		return d.wait("waiting for the restored cluster to serve")
 	}

@@ -46,8 +46,8 @@ type Pod struct {
 	Pinned bool
 	// Admitted is true if admission has accepted its replacement in a dry run.
 	Admitted bool
-	// Healthy and Leader are what a probe of the member has found.
-	Healthy, Leader bool
+	// Healthy, Leader and ProbeFailed are what a probe of the member has found.
+	Healthy, Leader, ProbeFailed bool
 }
 
 // staysReady excludes a terminating pod, which the kubelet reports as ready for a few more seconds.

@@ -16,17 +16,38 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	}
 	members := w.members()
 	next := disruption.Of(w.Tenant, w.Cluster).Next(disruption.Rollout, members)
-	switch {
-	case w.pod(next.Restart).Pinned && w.voters() == 1:
-		return disruption.Step{Wait: w.pod(next.Restart).whyPinned() + ", or empty it with metapilot nodes drain"}
-	case w.pod(next.Restart).Pinned: // A drain needs the quorum.
-		return disruption.Step{Wait: w.pod(next.Restart).whyPinned()}
-	case slices.Contains(w.DeletedClaims, next.Restart):
-		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
-	case changesSoon && slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken }):
+	serves := slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken })
+	switch why := w.whyKeep(w.pod(next.Restart), serves); {
+	case why != "":
+		return disruption.Step{Wait: why}
+	case serves && changesSoon:
 		return disruption.Step{}
 	}
 	return next
+}
+
+// whyKeep returns why a new pod could not take the place of this one, or "".
+func (w Workload) whyKeep(p Pod, serves bool) string {
+	switch {
+	case p.Pinned && w.voters() == 1:
+		return p.whyPinned() + ", or empty it with metapilot nodes drain"
+	case p.Pinned: // A drain needs the quorum.
+		return p.whyPinned()
+	case slices.Contains(w.DeletedClaims, p.Name):
+		return "keeping " + p.Name + ", because its volume is being deleted"
+	case serves && w.becameUnreachable(p):
+		return "keeping " + p.Name + ", because the operator cannot reach it, so its clients might not find a new pod " +
+			"either; check the cluster DNS and NetworkPolicies, or delete the pod to go on"
+	}
+	return ""
+}
+
+// becameUnreachable reports whether the operator has lost contact with a pod that has been ready since before that. A pod
+// that it has never reached does not count, because its settings may be the cause.
+func (w Workload) becameUnreachable(p Pod) bool {
+	return p.Ready && slices.ContainsFunc(w.Cluster.Status.Members, func(m v1alpha1.EtcdMember) bool {
+		return m.Name == p.Name && (m.Healthy && p.ProbeFailed || m.UnhealthySince != nil && m.UnhealthySince.After(p.Since))
+	})
 }
 
 func (p Pod) whyPinned() string {

@@ -42,9 +42,12 @@ type Rollout struct {
 // would be admitted and find its node.
 func (r *Rollout) Check(ctx context.Context, w *etcdset.Workload) {
 	outdated := w.Outdated()
-	// An only member waits for no other, and neither does one that has stopped. Overloaded members would delay its restart.
+	// A member that has stopped waits for no other. Overloaded members would delay its restart.
 	hasStopped := func(p etcdset.Pod) bool { return !p.Ready && !p.Running }
-	if len(outdated) > 0 && len(w.Pods) > 1 && !slices.ContainsFunc(outdated, hasStopped) {
+	// An only member is probed to confirm its status, which may rest on a connection from before a DNS outage.
+	seemsHealthy := func(m v1alpha1.EtcdMember) bool { return m.Healthy && m.Name == outdated[0].Name }
+	if len(outdated) > 0 && (len(w.Pods) > 1 || slices.ContainsFunc(w.Cluster.Status.Members, seemsHealthy)) &&
+		!slices.ContainsFunc(outdated, hasStopped) {
 		r.probe(ctx, w)
 	}
 	if missing := w.MissingPods(); len(missing) > 0 {
@@ -76,7 +79,7 @@ func (r *Rollout) checkReplacement(ctx context.Context, w *etcdset.Workload, sta
 	return err
 }
 
-// probe sets Healthy and Leader on the ready pods. A member that cannot be probed stays unhealthy.
+// probe records the state of the members whose pods are ready. A member that cannot be probed stays unhealthy.
 func (r *Rollout) probe(ctx context.Context, w *etcdset.Workload) {
 	target, err := etcdaccess.Resolve(ctx, r.Direct, w.Cluster)
 	if err == nil {
@@ -93,7 +96,7 @@ func (r *Rollout) probe(ctx context.Context, w *etcdset.Workload) {
 		}
 	}
 	for i, state := range r.access.Probe(ctx, endpoints) {
-		ready[i].Healthy, ready[i].Leader = state.Linearized, state.Leads()
+		ready[i].Healthy, ready[i].Leader, ready[i].ProbeFailed = state.Linearized, state.Leads(), state.Error != ""
 	}
 }
 

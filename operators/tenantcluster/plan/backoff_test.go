@@ -3,6 +3,10 @@ package plan
 import (
 	"testing"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 func TestPodInBackOffIsReplacedOnceItsDependencyIsBack(t *testing.T) {
@@ -26,6 +30,33 @@ func TestPodInBackOffIsReplacedOnceItsDependencyIsBack(t *testing.T) {
 		tc.change(&o.Pods[0], &o.Pods[1])
 		if got := controlPlaneOf(o).BackedOffPods(); len(got) != tc.want || len(got) > 0 && got[0].GetName() != "controller" {
 			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestCrashWithoutDNSIsNoFaultOfTheTenant(t *testing.T) {
+	w := inspectedWorld()
+	o := withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+	crashed, long := o.Now.Add(-time.Minute), o.Now.Add(-time.Hour)
+	o.Pods = []Pod{
+		{Name: "etcd-0", Component: Etcd, Ready: true, Since: long},
+		{Name: "api", Component: APIServer, Waiting: "CrashLoopBackOff", Restarts: 6, Since: long,
+			LastExit: Exit{Reason: "Error", Code: 1, StartedAt: crashed}},
+	}
+	for name, c := range map[string]struct {
+		available metav1.Condition
+		fault     string
+		replaced  int
+	}{
+		"no outage":   {metav1.Condition{Status: "True", LastTransitionTime: metav1.NewTime(long)}, v1alpha1.CrashLoopReason, 0},
+		"DNS is down": {metav1.Condition{Status: "False", Reason: v1alpha1.UnreachableReason}, "", 0},
+		"DNS is back": {metav1.Condition{Status: "True", LastTransitionTime: metav1.NewTime(o.Now)}, "", 1},
+	} {
+		c.available.Type = v1alpha1.AvailableCondition
+		o.EtcdCluster.Status.Conditions = []metav1.Condition{c.available}
+		s := controlPlaneOf(o)
+		if fault, pods := s.FirstStartFault(), s.BackedOffPods(); fault.Reason != c.fault || len(pods) != c.replaced {
+			t.Errorf("%s: got %+v and %d pods to replace, want %q and %d", name, fault, len(pods), c.fault, c.replaced)
 		}
 	}
 }

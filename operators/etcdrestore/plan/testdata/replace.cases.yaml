@@ -197,6 +197,13 @@ cases:
     members: [{hasClaim: true, pod: {exists: true, problem: {reason: Unschedulable, message: uncordon}}}]
   want: Starting Stalled/Unschedulable []
   message: the data was restored, but uncordon
+- name: a restored member that the operator cannot reach is reported with its remedy
+  given:
+    restore: {status: {phase: Starting, clusterID: b2}}
+    cluster: {status: {lock: null, identity: {clusterID: b2}, conditions: [{type: Available, status: "False", reason: Unreachable}]}}
+    prepare: {exists: false}
+  want: Starting Reconciling/ClusterUnavailable []
+  message: check the cluster DNS
 - name: an old Ready condition is not success
   given:
     restore: {status: {phase: Starting, clusterID: b2}}

@@ -121,7 +121,7 @@ func (s State) dependencyReady(component string, since time.Time) bool {
 			needed--
 		}
 	}
-	return needed <= 0
+	return needed <= 0 && s.MainEtcd().ReachableSince(since)
 }
 
 // NotReady explains why the pods of a component are not ready.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	clusterplan "github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
@@ -67,6 +67,17 @@ func (e Etcd) AwaitsVerification() bool {
 		!tenant.IsTrue(e.Status().Conditions, v1alpha1.AvailableCondition)
 }
 
+func (e Etcd) available() metav1.Condition {
+	return *cmp.Or(tenant.FindCondition(e.ServingStatus().Conditions, v1alpha1.AvailableCondition), &metav1.Condition{})
+}
+
+// ReachableSince is false if the operator cannot reach the ready members, or has done so only after the given time. What
+// cuts it off, such as an outage of the cluster's DNS, also keeps the tenant's pods from starting.
+func (e Etcd) ReachableSince(since time.Time) bool {
+	c := e.available()
+	return c.Reason != v1alpha1.UnreachableReason && (c.Status != metav1.ConditionTrue || !c.LastTransitionTime.After(since))
+}
+
 // DBSizeAndAlarm returns the largest database size in the cluster that has the data, and one of its alarms.
 func (e Etcd) DBSizeAndAlarm() (size int64, alarm string) {
 	for _, m := range e.ServingStatus().Members {
@@ -88,12 +99,12 @@ func (e Etcd) Healthy(notReady string) metav1.Condition {
 		}
 	}
 	_, alarm := e.DBSizeAndAlarm()
-	available := cmp.Or(tenant.FindCondition(e.Status().Conditions, v1alpha1.AvailableCondition), &metav1.Condition{})
 	switch count, lock := e.Summary().ReadyMembers, e.Status().Lock; {
 	case lock != nil:
 		return tenant.ConditionFalse(kind, "NotReady", lock.Kind+" "+lock.Name+" has stopped the members")
-	case available.Reason == clusterplan.UnreachableReason:
-		return tenant.ConditionFalse(kind, available.Reason, available.Message)
+	case e.available().Reason == v1alpha1.UnreachableReason:
+		return tenant.ConditionFalse(kind, v1alpha1.UnreachableReason,
+			"the operator cannot reach members whose pods are ready; check the cluster DNS and NetworkPolicies")
 	case len(e.Status().Members) == 0 || !slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.Running }):
 		return tenant.ConditionFalse(kind, "NotReady", notReady)
 	case alarm != "":
