@@ -1,6 +1,7 @@
 package etcdcluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +103,10 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 		h.Compacted, h.Defragmented = time.Time{}, map[uint64]time.Time{}
 	default:
 	}
-	h.LastError = ""
+	h.LastError, h.RefusedSince = "", cmp.Or(h.RefusedSince, now)
+	if !errors.Is(err, rpctypes.ErrUnhealthy) {
+		h.RefusedSince = time.Time{}
+	}
 	if err != nil {
 		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, member.DescribeError(err))
 	}

@@ -86,6 +86,9 @@ func (s *session) reportAndAct(ctx context.Context, p plan.Plan) (reconcile.Resu
 	if err := s.saveLoss(ctx, p); err != nil { // This must not hold up repairs.
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to update an annotation of the claims", "annotation", lossAnnotation)
 	}
+	if len(p.Actions) == 0 {
+		s.state.history.RefusedSince = time.Time{}
+	}
 	interval := cmp.Or(s.Interval, defaultInterval)
 	if p.AtRest { // The cluster is healthy and there is nothing to do, so only poll it.
 		s.state.history.LastError = ""

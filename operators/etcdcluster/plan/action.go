@@ -113,6 +113,7 @@ const (
 	NoQuorumReason           = "NoQuorum"
 	UnreachableReason        = v1alpha1.UnreachableReason
 	MemberUnhealthyReason    = "MemberUnhealthy"
+	ChangeRefusedReason      = "MemberChangeRefused"
 	UnknownMemberReason      = "UnknownMember"
 	WaitingForTemplateReason = "WaitingForTemplate"
 	WaitingForClientsReason  = "WaitingForClients"

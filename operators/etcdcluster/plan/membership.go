@@ -31,8 +31,8 @@ func (c *cluster) membership() step {
 	if len(c.alarms(CorruptAlarm)) > 0 { // A new member might copy corrupt data, and then outvote the good copy.
 		return c.removeLost()
 	}
-	return firstOf(c.removeLost, c.freeCapacity, c.advanceLearner, c.addLearner, c.removeExcess, c.evacuate,
-		c.restartForDiagnosis, c.fullVolumes, c.requestedMove)
+	return c.whileRefused(firstOf(c.removeLost, c.freeCapacity, c.advanceLearner, c.addLearner, c.removeExcess, c.evacuate,
+		c.restartForDiagnosis, c.fullVolumes, c.requestedMove))
 }
 
 func (c *cluster) removeLost() step {

@@ -182,4 +182,6 @@ type History struct {
 	ExpansionError   string
 	// LastError is the error of the last action, if it failed.
 	LastError string
+	// RefusedSince is when etcd began to refuse every change of members as an "unhealthy cluster". It is zero otherwise.
+	RefusedSince time.Time
 }

@@ -1,9 +1,11 @@
 package plan_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
@@ -16,10 +18,23 @@ func (w *world) reconcile(limit int) (plan.Plan, []plan.Action) {
 	conditions.Set(w.cluster, w.now, p.Conditions...)
 	actions := slices.Concat(p.Expansions, p.Actions)
 	actions = actions[:min(limit, len(actions))]
+	if len(actions) == 1 && w.refuses(actions[0]) {
+		w.history.RefusedSince = cmp.Or(w.history.RefusedSince, w.now)
+		if p.Status.Disruption == "" {
+			w.violate("members may be restarted during a change that etcd refuses")
+		}
+		return p, nil
+	}
+	w.history.RefusedSince = time.Time{}
 	for _, action := range actions {
 		w.execute(action)
 	}
 	return p, actions
+}
+
+func (w *world) refuses(a plan.Action) bool {
+	at := slices.Index(names.ClientURLs(int32(len(w.slots))), a.Endpoint)
+	return (a.Operation == plan.AddLearner || a.Operation == plan.RemoveMember) && w.slots[at].stalePeer
 }
 
 func (w *world) slotNamed(name string) (*slot, int32) {
@@ -119,6 +134,7 @@ var faults = map[string]func(*slot){
 	"crash":        func(s *slot) { s.crashing = true },
 	"partition":    func(s *slot) { s.partitioned = true },
 	"lag":          func(s *slot) { s.lagging = true },
+	"stale-peer":   func(s *slot) { s.stalePeer = true },
 	"hide":         func(s *slot) { s.hidden = true },
 	"heal":         func(s *slot) { s.crashing, s.partitioned, s.lagging, s.hidden = false, false, false, false },
 	"node-up":      func(s *slot) { s.node.Down = false },

@@ -53,6 +53,8 @@ type slot struct {
 	crashing, partitioned, lagging bool
 	// hidden members serve, but the operator cannot connect to them.
 	hidden bool
+	// stalePeer makes the member refuse changes of members until it restarts.
+	stalePeer bool
 	// inconsistent is the result of etcd's initial corruption check.
 	inconsistent bool
 }
@@ -191,7 +193,7 @@ func (w *world) runKubelet(i int32) {
 		if s.pod.Fault != plan.NoFault {
 			s.pod.Restarts++
 		}
-		s.pod.RunningSince = w.now
+		s.pod.RunningSince, s.stalePeer = w.now, false
 		w.joinIfEmpty(i)
 		s.inconsistent = w.differsFromAPeer(i)
 	}
