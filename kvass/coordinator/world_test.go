@@ -8,13 +8,13 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/google/renameio/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/metapilot/metapilot/kvass/assign"
@@ -73,7 +73,8 @@ func twenty() string {
 
 func (w *world) configure(t *testing.T, text string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(w.folder, "prometheus.yml"), []byte(text), 0o600); err != nil {
+	// A coordinator that polls at the same instant must not read a truncated file.
+	if err := renameio.WriteFile(filepath.Join(w.folder, "prometheus.yml"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
