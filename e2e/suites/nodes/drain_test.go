@@ -111,10 +111,16 @@ func (f drainFixture) withoutLoss(what, node string, drain func()) {
 }
 
 func (f drainFixture) drainAndKill(node string) {
-	out, err := hosted.Metapilot(f.Context(), f.Scenario, "nodes", "plan", node, "--delete-emptydir-data")
+	var out string
+	var err error
+	// The volumes of an earlier scenario block the plan until its namespace is gone.
+	f.Eventually("the drain can start", 2*time.Minute, func(ctx context.Context) (bool, string) {
+		out, err = hosted.Metapilot(ctx, f.Scenario, "nodes", "plan", node, "--delete-emptydir-data")
+		return err == nil, out
+	})
 	for _, strategy := range []string{"GrowAndMove", "ReplaceMember", "Surge"} {
-		if err != nil || !strings.Contains(out, strategy) {
-			f.Fatalf("the plan lacks %s (%v):\n%s", strategy, err, out)
+		if !strings.Contains(out, strategy) {
+			f.Fatalf("the plan lacks %s:\n%s", strategy, out)
 		}
 	}
 	f.Log(out)
