@@ -31,7 +31,7 @@ func (c *cluster) whileRefused(s step) step {
 		c.disruption = s.Reason // Rollouts and resizes keep waiting.
 		s.Stalled, s.Reason = true, ChangeRefusedReason
 		s.Message = fmt.Sprintf("etcd refuses the next step (%s), because it counts a member as inactive; check that all members reach "+
-			"each other, then delete pod %s, which pauses a cluster of two voters until it is back", s.Message, others[0].name)
+			"each other, then delete pod %s; with only two voters, etcd serves nothing until it is back", s.Message, others[0].name)
 	}
 	return s
 }
