@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/utils/clock"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -39,6 +39,7 @@ const nodeName = "node-a"
 type fixture struct {
 	t      *testing.T
 	client client.Client
+	clock  *skewedClock
 	// addresses maps the members' cluster addresses to loopback.
 	addresses *sync.Map
 	key       client.ObjectKey
@@ -46,10 +47,17 @@ type fixture struct {
 	sync func(*v1alpha1.EtcdCluster)
 }
 
+// skewedClock is the real time, plus what a test has skipped.
+type skewedClock struct{ skipped atomic.Int64 }
+
+func (c *skewedClock) Now() time.Time                  { return time.Now().Add(time.Duration(c.skipped.Load())) }
+func (c *skewedClock) Since(t time.Time) time.Duration { return c.Now().Sub(t) }
+func (c *skewedClock) advance(d time.Duration)         { c.skipped.Add(int64(d)) }
+
 func startController(t *testing.T) fixture {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
 	scheme := runtime.NewScheme()
-	f := fixture{t: t, addresses: &sync.Map{}}
+	f := fixture{t: t, clock: &skewedClock{}, addresses: &sync.Map{}}
 	f.must(errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)))
 	m, err := ctrl.NewManager(env.Config, ctrl.Options{
 		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: ptr.To(true)},
@@ -59,7 +67,7 @@ func startController(t *testing.T) fixture {
 	f.must(err)
 	r := &etcdcluster.Reconciler{
 		Client: m.GetClient(), Cache: cache, Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder("test"),
-		Clock: clock.RealClock{}, Interval: 500 * time.Millisecond, Dialer: f.dial,
+		Clock: f.clock, Interval: 500 * time.Millisecond, Dialer: f.dial,
 	}
 	r.SetPeerURL(func(c etcdnames.Cluster, i int32) string { return f.resolve(c.PeerURL(i)) })
 	f.must(r.SetupWithManager(m))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,9 +35,10 @@ type workload struct {
 	labels   map[string]string
 	etcd     *etcdtest.Cluster
 	replicas int32
-	// flags are added when a process starts.
-	flags []string
-	runs  [3]run
+	// flags and memberFlags are added when a process starts.
+	flags       []string
+	memberFlags [3][]string
+	runs        [3]run
 	// held names a pod whose container does not start, as if its volume were still being attached.
 	held string
 	// unlabeledClaims creates claims as a user would for retained volumes.
@@ -160,7 +162,7 @@ func (w *workload) syncContainer(i int32, pod *corev1.Pod) {
 		status.State, r.next = corev1.ContainerState{Terminated: exit}, time.Now().Add(time.Duration(status.RestartCount)*10*time.Second)
 	default:
 		r.logOffset = len(m.Log())
-		m.Start(append(w.joinFlags(), w.flags...)...)
+		m.Start(slices.Concat(w.joinFlags(), w.flags, w.memberFlags[i])...)
 		status.LastTerminationState, status.RestartCount = status.State, status.RestartCount+1
 		status.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}}
 	}
