@@ -101,7 +101,10 @@ func (c *cluster) available() metav1.Condition {
 
 func (c *cluster) membersHealthy() metav1.Condition {
 	const conditionType = v1alpha1.MembersHealthyCondition
-	count := fmt.Sprintf("%d of %d members vote and are healthy", len(c.healthyVoters()), c.desiredCount())
+	count := fmt.Sprintf("%d of %d members vote and are healthy", len(c.healthyVoters()), max(len(c.voters()), c.desiredCount()))
+	if len(c.voters()) > c.desiredCount() {
+		count += fmt.Sprintf(", and the desired number is %d", c.desiredCount())
+	}
 	if c.allDesiredHealthy() {
 		return trueCondition(conditionType, HealthyReason, count)
 	}

@@ -111,6 +111,16 @@ func TestStalledWorkloadStaysReportedWhileMembersJoin(t *testing.T) {
 	}
 }
 
+func TestPendingScaleDownCountsTheMembersThatExist(t *testing.T) {
+	w := newWorld(3)
+	w.run(5 * time.Second)
+	w.desired, w.slots[2].partitioned = 1, true
+	got := apimeta.FindStatusCondition(plan.Decide(w.observe()).Conditions, v1alpha1.MembersHealthyCondition)
+	if want := "2 of 3 members vote and are healthy, and the desired number is 1;"; !strings.HasPrefix(got.Message, want) {
+		t.Errorf("got %q, want %q", got.Message, want)
+	}
+}
+
 func TestLossAsksForNoSecondRestore(t *testing.T) {
 	w := newWorld(1)
 	w.run(5 * time.Second)
