@@ -128,6 +128,11 @@ func TestMessagesNameTheCauseOfAnOutage(t *testing.T) {
 	w.setReady(APIServer, false)
 	want(v1alpha1.RollingOutCondition, "no change is pending; waiting for the pods of etcd, kube-apiserver to be ready")
 
+	// A restore that has stopped the members changes no pod template, and no number of members.
+	w.o.Pods = slices.DeleteFunc(w.o.Pods, func(p Pod) bool { return p.Component == Etcd })
+	w.o.EtcdCluster.Status.Lock, w.o.EtcdCluster.Status.Replicas = &v1alpha1.EtcdLock{Kind: "EtcdRestore", Name: "r"}, new(int32)
+	want(v1alpha1.RollingOutCondition, "no change is pending; waiting for the pods of etcd, kube-apiserver to be ready")
+
 	w = inspectedWorld()
 	w.o.Pods = slices.DeleteFunc(w.o.Pods, func(p Pod) bool { return p.Component == APIServer })
 	w.o.Deployments[APIServer], w.o.Function = Deployment{Current: true, Hash: w.o.Deployments[APIServer].Hash}, Function{}

@@ -253,7 +253,7 @@ func (s State) RollingOut(etcds []datastore.Etcd, pending map[string]bool) metav
 		}
 	}
 	for _, e := range etcds {
-		add(e.Name(), e.RolledOut(), e.Scaling() || e.HasOutdatedPod())
+		add(e.Name(), e.RolledOut(), e.HasPendingChange())
 	}
 	for _, component := range append([]string{tenant.APIServer}, s.APIClients()...) {
 		d := s.Deployments[component]

@@ -127,6 +127,11 @@ func (e Etcd) HasOutdatedPod() bool {
 	return slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.Hash != e.Deployed.Hash })
 }
 
+// HasPendingChange reports whether the template or the number of members is changing. A restore's scale to zero is no change.
+func (e Etcd) HasPendingChange() bool {
+	return e.HasOutdatedPod() || e.Scaling() && e.Status().Lock == nil
+}
+
 // RolledOut reports whether every member has a pod of the deployed template.
 func (e Etcd) RolledOut() bool {
 	for ordinal := range e.Replicas() {
