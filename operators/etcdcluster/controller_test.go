@@ -35,6 +35,7 @@ func TestController(t *testing.T) {
 	for name, test := range map[string]func(*fixture){
 		"members": testMembers, "tenant": testTenant, "imported": testImported, "volumes": testVolumes,
 		"inconsistency": testInconsistency, "late": testLateMember, "absent": testAbsentMember, "unlabeled": testUnlabeledClaim,
+		"rejected": testRejectedStatus,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -28,6 +28,7 @@ const driftInterval = 10 * time.Minute
 // locked, paused or restored since.
 func (s *session) report(ctx context.Context, p plan.Plan) error {
 	before, after := s.cluster, s.withStatus(p)
+	recordMetrics(after, s.target.Tenant, p) // An outage has to raise its alert also if the status cannot be written.
 	var err error
 	if after.Status.Features, err = s.features(ctx); err != nil {
 		return err
@@ -40,9 +41,6 @@ func (s *session) report(ctx context.Context, p plan.Plan) error {
 		}
 	case len(p.Actions)+len(p.Expansions) > 0:
 		err = s.checkCurrent(ctx)
-	}
-	if err == nil {
-		recordMetrics(after, s.target.Tenant, p)
 	}
 	return err
 }
