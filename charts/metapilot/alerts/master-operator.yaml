@@ -14,8 +14,9 @@ groups:
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatordown
   - alert: MetapilotOperatorFailing
     expr: >-
-      sum by (job, controller) (rate(controller_runtime_reconcile_errors_total{controller=~"tenantcluster(-size)?"}[10m]))
-      > 0.2 * sum by (job, controller) (rate(controller_runtime_reconcile_total{controller=~"tenantcluster(-size)?"}[10m]))
+      sum by (job, controller) (rate(controller_runtime_reconcile_errors_total[10m])
+      and on (job, instance) controller_runtime_reconcile_total{controller="tenantcluster"})
+      > 0.2 * sum by (job, controller) (rate(controller_runtime_reconcile_total[10m]))
     for: 15m
     labels:
       severity: warning

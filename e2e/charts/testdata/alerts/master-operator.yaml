@@ -33,6 +33,24 @@ tests:
         description: >-
           Its control plane has failed health checks for 10 minutes. Run metapilot -n fleet status ill for the cause.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantnotready
+- name: the etcd workloads fail, and so does another program's controller in the same job
+  interval: 1m
+  input_series:
+  - {series: 'controller_runtime_reconcile_total{job="pods", instance="a", controller="tenantcluster", result="success"}', values: '0+5x60'}
+  - {series: 'controller_runtime_reconcile_total{job="pods", instance="a", controller="tenant-etcdworkload", result="error"}', values: '0+1x60'}
+  - {series: 'controller_runtime_reconcile_errors_total{job="pods", instance="a", controller="tenant-etcdworkload"}', values: '0+1x60'}
+  - {series: 'controller_runtime_reconcile_total{job="pods", instance="b", controller="kustomization", result="error"}', values: '0+1x60'}
+  - {series: 'controller_runtime_reconcile_errors_total{job="pods", instance="b", controller="kustomization"}', values: '0+1x60'}
+  alert_rule_test:
+  - alertname: MetapilotOperatorFailing
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: pods, controller: tenant-etcdworkload}
+      exp_annotations:
+        summary: More than 20% of the reconciles of controller tenant-etcdworkload are failing.
+        description: >-
+          The master-operator has had this error rate for 15 minutes. Changes to the affected tenants are delayed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing
 - name: the operator ends
   interval: 1m
   input_series:
