@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
 	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/nodeoperation/plan"
@@ -56,7 +57,7 @@ type Reconciler struct {
 // SetupWithManager registers the controller. It watches only the operations, and polls while one is unfinished.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	all := func(context.Context, client.Object) []reconcile.Request { return []reconcile.Request{{}} }
-	return ctrl.NewControllerManagedBy(m).Named("nodeoperation").
+	return ctrl.NewControllerManagedBy(m).Named("nodeoperation").WithOptions(backoff.Options(1)).
 		Watches(&v1alpha1.NodeOperation{}, handler.EnqueueRequestsFromMapFunc(all), builder.WithPredicates(watches.SpecOrRequest)).
 		Complete(r)
 }

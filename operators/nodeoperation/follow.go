@@ -15,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/nodecache"
 )
@@ -31,7 +32,7 @@ type Follower struct {
 
 // SetupWithManager registers the controller.
 func (f *Follower) SetupWithManager(m ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(m).Named("drainfollower").
+	return ctrl.NewControllerManagedBy(m).Named("drainfollower").WithOptions(backoff.Options(1)).
 		WatchesRawSource(f.Nodes.Source(&corev1.Node{}, &handler.EnqueueRequestForObject{})).
 		Watches(&v1alpha1.NodeOperation{}, handler.EnqueueRequestsFromMapFunc(followedNode)).
 		Complete(f)

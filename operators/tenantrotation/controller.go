@@ -14,11 +14,11 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/internal/watches"
@@ -55,7 +55,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	gate := &shard.Gate{}
 	return ctrl.NewControllerManagedBy(m).Named("tenantrotation").WatchesRawSource(gate).
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(isActive, phaseChanged)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).Complete(gate.Wrap(r))
+		WithOptions(backoff.Options(r.Workers)).Complete(gate.Wrap(r))
 }
 
 // activeRotations returns the rotations that need work inside the tenant now, without their messages.

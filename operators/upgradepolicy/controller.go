@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/watches"
@@ -45,7 +46,7 @@ type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(m).Named("upgradepolicy").
+	return ctrl.NewControllerManagedBy(m).Named("upgradepolicy").WithOptions(backoff.Options(1)).
 		Watches(&v1alpha1.UpgradePolicy{}, enqueueNamespace(0), builder.WithPredicates(watches.SpecOrRequest)).
 		Watches(&v1alpha1.TenantCluster{}, enqueueNamespace(batchDelay)).
 		Complete(r)

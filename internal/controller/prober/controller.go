@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
@@ -31,8 +32,7 @@ type Options struct {
 // Complete builds a controller whose reconciles may call Observe and PollWhileUnchanged.
 func Complete(b *builder.Builder, r reconcile.Reconciler, o Options) error {
 	s := newScheduler(r, o)
-	return b.WatchesRawSource(o.Gate).
-		WithOptions(controller.Options{MaxConcurrentReconciles: o.Workers, NewQueue: s.newQueue}).Complete(s)
+	return b.WatchesRawSource(o.Gate).WithOptions(s.controllerOptions()).Complete(s)
 }
 
 // scheduler wraps a reconciler to split each reconcile in three: a worker starts it, the prober makes its network
@@ -53,6 +53,12 @@ func newScheduler(r reconcile.Reconciler, o Options) *scheduler {
 		return nil
 	}
 	return s
+}
+
+func (s *scheduler) controllerOptions() controller.Options {
+	options := backoff.Options(s.Workers)
+	options.NewQueue = s.newQueue
+	return options
 }
 
 // Reconcile starts a reconcile, or runs the Step of one whose observation has finished.

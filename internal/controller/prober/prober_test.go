@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -27,14 +28,14 @@ func start(t *testing.T, r reconcile.Func) (event func(name string)) {
 	f := newScheduler(r, Options{Gate: &shard.Gate{}})
 	ready := make(chan struct{})
 	var queue eventQueue
-	c, err := controller.NewUnmanaged(t.Name(), controller.Options{
-		Reconciler: f, SkipNameValidation: new(true),
-		NewQueue: func(name string, limiter rateLimiter) requestQueue {
-			defer close(ready)
-			queue = f.newQueue(name, limiter).(eventQueue)
-			return queue
-		},
-	})
+	options := f.controllerOptions()
+	options.Reconciler, options.SkipNameValidation = f, new(true)
+	options.NewQueue = func(name string, limiter rateLimiter) requestQueue {
+		defer close(ready)
+		queue = f.newQueue(name, limiter).(eventQueue)
+		return queue
+	}
+	c, err := controller.NewUnmanaged(t.Name(), options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,6 +73,29 @@ func TestUnreachableObjectsOccupyNoWorker(t *testing.T) {
 	await(t, "all probes to hang", func() bool { return hanging.Load() == 3*fastSlots })
 	event("up")
 	await(t, "the reachable object", func() bool { return finished.Load() == 1 })
+}
+
+func TestRepairsResumeSoonAfterALongFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var broken, repaired atomic.Bool
+		var attempts atomic.Int32
+		broken.Store(true)
+		event := start(t, func(context.Context, reconcile.Request) (reconcile.Result, error) {
+			attempts.Add(1)
+			if broken.Load() {
+				return reconcile.Result{}, errors.New("failed calling webhook")
+			}
+			repaired.Store(true)
+			return reconcile.Result{}, nil
+		})
+		event("a")
+		time.Sleep(25 * time.Minute)
+		if n := attempts.Load(); n > 50 {
+			t.Errorf("%d attempts in 25 minutes, so there is no back-off", n)
+		}
+		broken.Store(false)
+		await(t, "the repair", repaired.Load) // It allows a minute.
+	})
 }
 
 func TestOnlyAChangeEndsTheRest(t *testing.T) {

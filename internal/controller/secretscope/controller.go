@@ -16,7 +16,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -24,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 )
 
 const (
@@ -65,7 +65,7 @@ func (r *revoker) setupWithManager(m ctrl.Manager) error {
 		WatchesRawSource(source.Kind[client.Object](bindings.GetCache(), &rbacv1.RoleBinding{}, &handler.EnqueueRequestForObject{})).
 		WatchesRawSource(source.Kind[client.Object](m.GetCache(), &v1alpha1.TenantCluster{},
 			handler.EnqueueRequestsFromMapFunc(bindingsOfTenant), onlyDeletions)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: revokerWorkers}).
+		WithOptions(backoff.Options(revokerWorkers)).
 		Complete(r)
 }
 

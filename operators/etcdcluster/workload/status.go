@@ -41,7 +41,7 @@ func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time
 }
 
 // reportAndRequeue writes the status. actErr replaces the condition, unless that already needs a user's action. An
-// admission refusal is not returned as an error, because the work queue's back-off would delay recovery by minutes.
+// admission refusal is the user's to resolve, so it is retried at a fixed interval and does not count as an error.
 func (r *Reconciler) reportAndRequeue(
 	ctx context.Context, ec *v1alpha1.EtcdCluster, o outcome, recheck time.Duration, actErr error,
 ) (reconcile.Result, error) {

@@ -23,6 +23,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -40,7 +41,7 @@ func Setup(m ctrl.Manager, index target.Index, targets *target.Resolver, vpas *v
 	c := &cleaner{client: m.GetClient(), index: index, targets: targets}
 	toNamespace := handler.EnqueueRequestsFromMapFunc(namespaceOf)
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
-	sizes := ctrl.NewControllerManagedBy(m).Named("stored-size-cleanup").For(&corev1.Namespace{}).
+	sizes := ctrl.NewControllerManagedBy(m).Named("stored-size-cleanup").WithOptions(backoff.Options(1)).For(&corev1.Namespace{}).
 		WatchesRawSource(vpas.Source(namespaceOf))
 	for _, kind := range []client.Object{&v1alpha1.ClusterScaler{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}} {
 		sizes.Watches(kind, toNamespace, specChanged)
@@ -50,7 +51,7 @@ func Setup(m ctrl.Manager, index target.Index, targets *target.Resolver, vpas *v
 		return !componentsOf(e.ObjectNew).IsSuperset(componentsOf(e.ObjectOld))
 	}}
 	atStartup := predicate.Funcs{UpdateFunc: func(event.UpdateEvent) bool { return false }}
-	boosts := ctrl.NewControllerManagedBy(m).Named("boost-cleanup").
+	boosts := ctrl.NewControllerManagedBy(m).Named("boost-cleanup").WithOptions(backoff.Options(1)).
 		For(&corev1.Namespace{}, builder.WithPredicates(atStartup)).
 		Watches(&v1alpha1.ClusterScaler{}, toNamespace, builder.WithPredicates(lostComponent))
 	return errors.Join(sizes.Complete(c.reconciler(c.removeSizes)), boosts.Complete(c.reconciler(c.endBoosts)))

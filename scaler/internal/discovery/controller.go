@@ -27,6 +27,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
@@ -53,7 +54,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if r.profilesInstalled {
 		kinds = append(kinds, &v1alpha1.WorkloadProfile{})
 	}
-	b := ctrl.NewControllerManagedBy(m).Named("discovery")
+	b := ctrl.NewControllerManagedBy(m).Named("discovery").WithOptions(backoff.Options(1))
 	for _, kind := range kinds {
 		b.Watches(kind, handler.EnqueueRequestsFromMapFunc(r.namespacesOf), changed)
 	}

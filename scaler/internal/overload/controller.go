@@ -25,13 +25,13 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -90,7 +90,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager, scalersOf handler.MapFunc)
 	return ctrl.NewControllerManagedBy(m).Named("liststorm").WatchesRawSource(gate).
 		For(&v1alpha1.ClusterScaler{}, builder.WithPredicates(predicate.Or(specChanged, diagnosed))).
 		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(scalersOf), builder.WithPredicates(specChanged)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
+		WithOptions(backoff.Options(workers)).
 		Complete(gate.Wrap(r))
 }
 

@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
@@ -63,7 +64,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		DeleteFunc: func(_ context.Context, _ event.DeleteEvent, q queue) { q.AddAfter(allPolicies, debounce) },
 	}
 	changedOrRequested := predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})
-	return ctrl.NewControllerManagedBy(m).Named("scalingpolicy").
+	return ctrl.NewControllerManagedBy(m).Named("scalingpolicy").WithOptions(backoff.Options(1)).
 		Watches(&v1alpha1.ScalingPolicy{}, immediately, builder.WithPredicates(changedOrRequested)).
 		Watches(&v1alpha1.ClusterScaler{}, debounced, builder.WithPredicates(predicate.LabelChangedPredicate{})).
 		Complete(r)

@@ -15,10 +15,10 @@ import (
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/backoff"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
@@ -64,7 +64,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager, workers int) error {
 	return ctrl.NewControllerManagedBy(m).Named("clusterapi").
 		For(&v1alpha1.TenantCluster{}, watches.OnChange(inputs)).
 		WatchesRawSource(gate).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
+		WithOptions(backoff.Options(workers)).
 		Complete(gate.Wrap(r))
 }
 
