@@ -65,7 +65,7 @@ func settledGeneration(tc *v1alpha1.TenantCluster, stored int64) int64 {
 	return stored
 }
 
-// refusalRetry is the retry interval after admission rejects an object. Backoff would delay recovery by minutes.
+// refusalRetry is the retry interval after admission rejects an object, which does not count as a failed reconcile.
 const refusalRetry = 10 * time.Second
 
 // refusalConditions report an admission denial. They override the plan's conditions, which were computed earlier.
