@@ -21,7 +21,6 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
@@ -118,10 +117,7 @@ func deployment(s *state, c Config, size corev1.ResourceRequirements, secret age
 		d.Labels[v1alpha1.TenantLabel], d.Labels[v1alpha1.FleetLabel] = t.Name, t.Namespace
 	}
 	d.Annotations = map[string]string{scratchAnnotation: strconv.FormatInt(s.scratchNeed(), 10)}
-	if s.CreateProblem.Reason != "" { // A change ends the ReplicaSet's back-off, which grows to over 16 minutes.
-		etcdset.RetryCreation(&d.ObjectMeta, s.Now)
-	}
-	return d
+	return agentrun.WithRetry(d, s.deployment, s.Now)
 }
 
 // scratchNeed returns the agent's scratch size. It never falls, so a defragmentation or etcd outage causes no restart.

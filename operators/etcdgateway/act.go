@@ -76,9 +76,9 @@ func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
 	if err != nil {
 		return err
 	}
+	deployment := agentrun.WithRetry(g.newDeployment(r.Config, size, pullSecrets), g.deployment, g.Now)
 	objects = append(objects, copies...)
-	objects = append(objects, g.service(), g.disruptionBudget(), g.newDeployment(r.Config, size, pullSecrets))
-	return r.apply(ctx, g, objects...)
+	return r.apply(ctx, g, append(objects, g.service(), g.disruptionBudget(), deployment)...)
 }
 
 func (r *Reconciler) apply(ctx context.Context, g *gateway, objects ...client.Object) error {

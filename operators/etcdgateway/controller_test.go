@@ -186,8 +186,19 @@ func testImported(f *fixture) {
 	f.checkRouting(users)
 	f.checkMissingTarget()
 	f.checkFailingWebhook()
+	f.checkRejectedPodsAreRetried(d)
 	f.patch(`spec: {gateway: null}`)
 	f.awaitRemoval(d)
+}
+
+func (f *fixture) checkRejectedPodsAreRetried(d *appsv1.Deployment) {
+	f.get(d)
+	d.Status.Conditions = []appsv1.DeploymentCondition{{Type: "ReplicaFailure", Status: "True", Message: "exceeded quota"}}
+	must(f.t, f.Status().Update(f.t.Context(), d))
+	f.await(v1alpha1.EtcdGatewayDegraded, "exceeded quota")
+	if f.get(d); d.Annotations["metapilot.io/retry"] == "" {
+		f.t.Error("the Deployment is left to its ReplicaSet's back-off")
+	}
 }
 
 func (f *fixture) checkFailingWebhook() {

@@ -64,7 +64,7 @@ func (r *Reconciler) run(ctx context.Context, s *state, p *plan.Plan) error {
 	if s.Mirror.Spec.Learner != nil {
 		return r.runLearner(ctx, s, p, objects)
 	}
-	return r.apply(ctx, s, append(objects, s.newDeployment(r.Config))...)
+	return r.apply(ctx, s, append(objects, agentrun.WithRetry(s.newDeployment(r.Config), s.deployment, s.Now))...)
 }
 
 func (r *Reconciler) apply(ctx context.Context, s *state, objects ...client.Object) error {

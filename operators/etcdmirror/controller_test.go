@@ -90,6 +90,7 @@ func testLostStandby(f *fixture) {
 	must(t, f.create(kind, "dr", "{"+ends+"}"))
 	f.runRestore()
 	f.await("dr", "InSync", "")
+	f.checkRejectedPodsAreRetried("dr-mirror")
 	f.write("/1")
 	f.source.Members[0].Kill()
 	_, err := f.target.Client().Delete(ctx, "\x00", clientv3.WithFromKey())
@@ -99,6 +100,22 @@ func testLostStandby(f *fixture) {
 	})
 	must(t, f.patch("spec: {promote: {force: true}}"))
 	f.await("dr", "NoCopy", "nothing to promote")
+}
+
+func (f *fixture) checkRejectedPodsAreRetried(name string) {
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: f.mirror.Namespace, Name: name}}
+	report := func(conditions string) {
+		patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"conditions": `+conditions+`}}`))
+		must(f.t, f.Status().Patch(f.t.Context(), d, patch))
+	}
+	report(`[{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota"}]`)
+	etcdtest.Eventually(f.t, func(ctx context.Context) error {
+		if err := f.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil || d.Annotations["metapilot.io/retry"] != "" {
+			return err
+		}
+		return fmt.Errorf("the Deployment %s is left to its ReplicaSet's back-off", name)
+	})
+	report("null")
 }
 
 func testLearner(f *fixture) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // Object is a pointer to an API type.
@@ -92,4 +94,12 @@ func CreateProblem(d *appsv1.Deployment) agentpod.Problem {
 		}
 	}
 	return agentpod.Problem{}
+}
+
+// WithRetry returns wanted. While the deployed version has a CreateProblem, it is marked as etcdset.RetryCreation describes.
+func WithRetry(wanted, deployed *appsv1.Deployment, now time.Time) *appsv1.Deployment {
+	if CreateProblem(deployed).Reason != "" {
+		etcdset.RetryCreation(&wanted.ObjectMeta, now)
+	}
+	return wanted
 }
