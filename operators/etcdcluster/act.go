@@ -67,7 +67,10 @@ func isTransientRefusal(err error) bool {
 }
 
 func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) error {
-	err := s.execute(ctx, action)
+	err := s.checkNeeds(ctx, action.Needs)
+	if err == nil {
+		err = s.execute(ctx, action)
+	}
 	s.state.record(action, err, s.Clock.Now())
 	operation := string(action.Operation)
 	switch {
@@ -103,10 +106,14 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 		h.Compacted, h.Defragmented = time.Time{}, map[uint64]time.Time{}
 	default:
 	}
-	h.LastError, h.RefusedSince = "", cmp.Or(h.RefusedSince, now)
-	if !errors.Is(err, rpctypes.ErrUnhealthy) {
-		h.RefusedSince = time.Time{}
+	since := func(start time.Time, lasts bool) time.Time {
+		if !lasts {
+			return time.Time{}
+		}
+		return cmp.Or(start, now)
 	}
+	h.RefusedSince = since(h.RefusedSince, errors.Is(err, rpctypes.ErrUnhealthy))
+	h.RejectedSince, h.LastError = since(h.RejectedSince, isRejection(err)), ""
 	if err != nil {
 		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, member.DescribeError(err))
 	}
@@ -147,14 +154,18 @@ func (s *session) grantJoin(ctx context.Context, action plan.Action) error {
 	if err := s.Direct.Get(ctx, s.key(s.target.Name), owner); err != nil {
 		return err
 	}
-	return s.Client.Create(ctx, &corev1.ConfigMap{
+	return s.Client.Create(ctx, s.newJoinConfigMap(owner, action))
+}
+
+func (s *session) newJoinConfigMap(owner *appsv1.StatefulSet, action plan.Action) *corev1.ConfigMap {
+	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: s.target.Namespace, Name: s.target.JoinConfigMap(), Labels: owner.Labels,
 			Annotations:     map[string]string{learnerAnnotation: strconv.FormatUint(action.MemberID, 16)},
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: owner.Name, UID: owner.UID}},
 		},
 		Data: map[string]string{etcdnames.InitialClusterKey: action.Value, etcdnames.InitialClusterStateKey: "existing"},
-	})
+	}
 }
 
 func (s *session) request(ctx context.Context, action plan.Action) error {

@@ -87,7 +87,7 @@ func (s *session) reportAndAct(ctx context.Context, p plan.Plan) (reconcile.Resu
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to update an annotation of the claims", "annotation", lossAnnotation)
 	}
 	if len(p.Actions) == 0 {
-		s.state.history.RefusedSince = time.Time{}
+		s.state.history.RefusedSince, s.state.history.RejectedSince = time.Time{}, time.Time{}
 	}
 	interval := cmp.Or(s.Interval, defaultInterval)
 	if p.AtRest { // The cluster is healthy and there is nothing to do, so only poll it.

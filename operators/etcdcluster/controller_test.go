@@ -35,7 +35,7 @@ func TestController(t *testing.T) {
 	for name, test := range map[string]func(*fixture){
 		"members": testMembers, "tenant": testTenant, "imported": testImported, "volumes": testVolumes,
 		"inconsistency": testInconsistency, "late": testLateMember, "absent": testAbsentMember, "unlabeled": testUnlabeledClaim,
-		"rejected": testRejectedStatus,
+		"rejected": testRejectedStatus, "successor": testRejectedSuccessor, "locked": testLockedButServing,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,6 +45,15 @@ func TestController(t *testing.T) {
 			test(&f)
 		})
 	}
+}
+
+// TestRejectedJoin has a controller of its own, because it moves the clock.
+func TestRejectedJoin(t *testing.T) {
+	t.Parallel()
+	f := startController(t)
+	f.key = client.ObjectKey{Namespace: "join", Name: "a"}
+	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.key.Namespace}})
+	testRejectedJoin(&f)
 }
 
 // startManaged creates a standalone cluster, and reports its workload as up to date.

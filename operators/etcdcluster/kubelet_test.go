@@ -75,6 +75,8 @@ func (f *fixture) newWorkload(names etcdnames.Cluster, labels map[string]string,
 	f.create(&appsv1.StatefulSet{ObjectMeta: w.meta(names.Name), Spec: appsv1.StatefulSetSpec{
 		Replicas: &replicas, Selector: &metav1.LabelSelector{MatchLabels: labels},
 		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: w.podSpec()},
+
+		VolumeClaimTemplates: []corev1.PersistentVolumeClaim{*w.newClaim("data")},
 	}})
 	f.sync = w.sync
 	return w
@@ -89,6 +91,13 @@ func (w *workload) podSpec() corev1.PodSpec {
 	return corev1.PodSpec{NodeName: nodeName, Containers: []corev1.Container{{
 		Name: etcdnames.Container, Image: "etcd", EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: join}},
 	}}}
+}
+
+func (w *workload) newClaim(name string) *corev1.PersistentVolumeClaim {
+	return &corev1.PersistentVolumeClaim{ObjectMeta: w.meta(name), Spec: corev1.PersistentVolumeClaimSpec{
+		AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, StorageClassName: &w.names.Namespace,
+		Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("8Gi")}},
+	}}
 }
 
 func (w *workload) exists(name string, into client.Object) bool {
@@ -131,16 +140,12 @@ func (w *workload) syncMissingPod(i int32) {
 		return
 	}
 	if !exists {
-		size := corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("8Gi")}
-		claim = &corev1.PersistentVolumeClaim{ObjectMeta: w.meta(w.names.ClaimName(i)), Spec: corev1.PersistentVolumeClaimSpec{
-			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, StorageClassName: &w.names.Namespace,
-			Resources: corev1.VolumeResourceRequirements{Requests: size},
-		}}
+		claim = w.newClaim(w.names.ClaimName(i))
 		if w.unlabeledClaims {
 			claim.Labels = nil
 		}
 		w.create(claim)
-		claim.Status = corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: size}
+		claim.Status = corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: claim.Spec.Resources.Requests}
 		w.must(w.client.Status().Update(w.t.Context(), claim))
 	}
 	w.create(&corev1.Pod{ObjectMeta: w.meta(w.names.PodName(i)), Spec: w.podSpec()})

@@ -18,22 +18,33 @@ const quotaMetric = "etcd_server_quota_backend_bytes"
 
 // probeAndDecide queries all endpoints at the same time, and returns the plan for their responses.
 func (s *session) probeAndDecide(ctx context.Context, o plan.Observed) plan.Plan {
-	if o.Unresolved != nil || s.cluster.Status.Lock != nil {
+	if o.Unresolved != nil {
 		return plan.Decide(o)
 	}
+	locked := s.cluster.Status.Lock != nil // Members serve until their pods are deleted, but nothing is repaired.
 	var endpoints []string
 	if s.target.Imported {
 		endpoints = s.target.Endpoints()
 	}
 	for i, slot := range o.Workload.Slots {
-		if slot.Pod != nil && !slot.Pod.RunningSince.IsZero() {
+		if pod := slot.Pod; pod != nil && !pod.RunningSince.IsZero() && (!locked || !pod.Terminating) {
 			endpoints = append(endpoints, s.target.ClientURL(int32(i)))
 		}
 	}
-	o.Probes = make([]plan.Probe, len(endpoints))
+	for _, state := range s.access.Probe(ctx, endpoints) {
+		o.Probes = append(o.Probes, state.Probe)
+	}
+	if !locked {
+		s.addRepairDetails(ctx, o)
+	}
+	return plan.Decide(o)
+}
+
+// addRepairDetails completes the probes with what is needed only for a repair, and may take long to read.
+func (s *session) addRepairDetails(ctx context.Context, o plan.Observed) {
 	var group sync.WaitGroup
-	for i, state := range s.access.Probe(ctx, endpoints) {
-		group.Go(func() { o.Probes[i] = s.withAlarmDetails(ctx, state.Probe) })
+	for i, probe := range o.Probes {
+		group.Go(func() { o.Probes[i] = s.withAlarmDetails(ctx, probe) })
 	}
 	group.Wait()
 	if s.hasInconsistentMember(o) {
@@ -41,7 +52,6 @@ func (s *session) probeAndDecide(ctx context.Context, o plan.Observed) plan.Plan
 	} else {
 		s.state.digests = digests{}
 	}
-	return plan.Decide(o)
 }
 
 // withAlarmDetails adds the hash or quota that recovery from an alarm needs. If hashing fails, the plan waits.

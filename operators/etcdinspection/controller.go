@@ -177,7 +177,7 @@ func (r *Reconciler) collect(
 	case err != nil:
 		return nil, fmt.Errorf("reading EtcdCluster %s: %w", key, err)
 	case ec.Status.Lock != nil:
-		return nil, fmt.Errorf("EtcdCluster %s is %w: %s %s has stopped it",
+		return nil, fmt.Errorf("EtcdCluster %s is %w: %s %s has locked it",
 			key, etcdaccess.ErrPending, ec.Status.Lock.Kind, ec.Status.Lock.Name)
 	}
 	inspector := etcdinspect.Inspector{Reader: reader{r, ec}, Dial: r.Dial, Window: r.Window}

@@ -64,7 +64,7 @@ func Pause(o Observed) agentpod.Problem {
 	stalled := apimeta.FindStatusCondition(status.Conditions, v1alpha1.StalledCondition)
 	switch {
 	case status.Lock != nil:
-		return waiting(ClusterLockedReason, "paused because %s %s has stopped the members", status.Lock.Kind, status.Lock.Name)
+		return waiting(ClusterLockedReason, "paused because %s %s has locked the cluster", status.Lock.Kind, status.Lock.Name)
 	case status.DataLoss != nil, stalled != nil && stalled.Reason == v1alpha1.DataLostReason:
 		return agentpod.Problem{Reason: ClusterDataLostReason, Message: fmt.Sprintf(
 			"EtcdCluster %s has lost its data, so backups are paused to keep the stored ones; see its condition Stalled, "+

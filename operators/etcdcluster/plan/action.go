@@ -71,6 +71,15 @@ type Action struct {
 	Value string
 	// Number is the revision of Compact, or the bytes of ExpandClaim.
 	Number int64
+	// Needs are checked first. If admission would reject one, the action fails without having changed anything.
+	Needs Needs
+}
+
+// Needs are the objects that have to be created after an action, for it to do more good than harm.
+type Needs struct {
+	// Pod and Claim name objects that are going to be deleted and created again. A Claim comes with its Pod.
+	Pod, Claim    string
+	JoinConfigMap bool
 }
 
 // step is the result of one check: a condition to report, and actions. The zero value means there is nothing to do.
@@ -80,6 +89,14 @@ type step struct {
 }
 
 func (s step) isSet() bool { return s.Reason != "" }
+
+// needing makes the step's actions depend on objects that admission has to accept.
+func (s step) needing(needs Needs) step {
+	if len(s.actions) > 0 {
+		s.actions[0].Needs = needs // The others run only after it.
+	}
+	return s
+}
 
 func progress(reason, message string, actions ...Action) step {
 	return step{Problem: Problem{Reason: reason, Message: message}, actions: actions}

@@ -69,7 +69,7 @@ func (c *cluster) isApplyingSpec() bool {
 
 func (c *cluster) ready(s step) metav1.Condition {
 	switch workload := c.workloadProblem(); {
-	case c.quorumProbe == nil || c.identity == nil || c.Workload.Bootstrapping:
+	case c.quorumProbe == nil || c.identity == nil || c.Workload.Bootstrapping || c.Cluster.Status.Lock != nil:
 		return falseCondition(v1alpha1.ReadyCondition, s.Reason, s.Message)
 	case len(c.quorumProbe.Alarms) > 0:
 		return falseCondition(v1alpha1.ReadyCondition, ClearingAlarmReason,

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 )
@@ -37,7 +39,7 @@ func Decide(o Observed) Plan {
 	if p.Status.Hibernated || c.mayHibernate() {
 		return c.hibernated(p, dataLoss)
 	}
-	s := firstOf(func() step { return dataLoss }, c.withoutQuorum, c.bootstrap, c.nextChange)
+	s := c.whileRejected(firstOf(func() step { return dataLoss }, c.withoutQuorum, c.bootstrap, c.nextChange))
 	p.Actions, p.Expansions = s.actions, c.expansions()
 	p.Status.Replicas = c.replicas(dataLoss.isSet())
 	c.report(&p, s)
@@ -59,6 +61,13 @@ func (c *cluster) recoverLock(status *v1alpha1.EtcdClusterStatus) {
 func (c *cluster) locked(p Plan) Plan {
 	lock := p.Status.Lock
 	s := progress(RestoringReason, fmt.Sprintf("%s %s has stopped the members to replace their data", lock.Kind, lock.Name))
+	if c.quorumProbe != nil {
+		s.Message = fmt.Sprintf("%s %s is stopping the members, which still serve", lock.Kind, lock.Name)
+		workload := c.storedCondition(v1alpha1.WorkloadReadyCondition)
+		if workload.Status == metav1.ConditionFalse && workload.Reason != ProgressingReason {
+			s.Message += ": " + workload.Message
+		}
+	}
 	if c.LockAbandoned {
 		s = stall(RestoreAbandonedReason, fmt.Sprintf("%s %s was deleted or failed while it replaced the data, so the "+
 			"members stay stopped; create a new EtcdRestore, from a backup or from a survivor that has the old data", lock.Kind, lock.Name))

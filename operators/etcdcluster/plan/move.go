@@ -49,7 +49,13 @@ func (c *cluster) evict(m member, request drainapi.Move, why string) step {
 	default:
 		s.actions = []Action{{Operation: EvictPod, Name: m.name, UID: m.Pod.UID}}
 	}
-	return s
+	switch {
+	case !m.healthy:
+		return s
+	case request.Replace:
+		return s.needing(c.successorNeeds(m))
+	}
+	return s.needing(Needs{Pod: m.name})
 }
 
 func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {

@@ -184,4 +184,6 @@ type History struct {
 	LastError string
 	// RefusedSince is when etcd began to refuse every change of members as an "unhealthy cluster". It is zero otherwise.
 	RefusedSince time.Time
+	// RejectedSince is when admission began to reject every action, or what it needs. It is zero otherwise.
+	RejectedSince time.Time
 }

@@ -35,3 +35,12 @@ func (c *cluster) whileRefused(s step) step {
 	}
 	return s
 }
+
+// whileRejected stalls a step that admission keeps rejecting. It is still retried, and the last error is added to the message.
+func (c *cluster) whileRejected(s step) step {
+	if since := c.History.RejectedSince; len(s.actions) > 0 && !s.Stalled && !since.IsZero() && c.hasElapsed(since, refusalTimeout) {
+		s.Stalled, s.Reason = true, ChangeRefusedReason
+		s.Message = fmt.Sprintf("admission blocks the next step (%s); change or repair the quota, policy or webhook", s.Message)
+	}
+	return s
+}

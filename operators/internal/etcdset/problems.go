@@ -113,7 +113,7 @@ func (w Workload) admissionProblem(hash string) Problem {
 func (w Workload) startProblem() Problem {
 	switch lock := w.Cluster.Status.Lock; {
 	case lock != nil:
-		return Problem{ProgressingReason, fmt.Sprintf("%s %s has stopped the cluster", lock.Kind, lock.Name)}
+		return Problem{ProgressingReason, fmt.Sprintf("%s %s has locked the cluster", lock.Kind, lock.Name)}
 	case w.Ready() > 0 && w.Initialized(), w.isStopped():
 		return Problem{}
 	}

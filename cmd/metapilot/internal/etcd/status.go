@@ -154,12 +154,15 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	for _, problem := range clusterProblems(ec) {
 		fields = append(fields, cli.Field("Problem", problem))
 	}
+	if step := explain.TrueCondition(s.Conditions, v1alpha1.ReconcilingCondition); step != nil && formatReady(s.Conditions) == "True" {
+		fields = append(fields, cli.Field("In progress", step.Reason+": "+step.Message)) // Otherwise Ready repeats it as a problem.
+	}
 	fields = append(fields, cli.Field("Members", s.ReadyMembers), cli.Field("Namespace", s.Namespace))
 	if s.Identity != nil {
 		fields = append(fields, cli.Field("Cluster ID", s.Identity.ClusterID), cli.Field("Revision", fmt.Sprint(s.Identity.Revision)))
 	}
 	if s.Lock != nil {
-		fields = append(fields, cli.Field("Stopped by", s.Lock.Kind+" "+s.Lock.Name))
+		fields = append(fields, cli.Field("Locked by", s.Lock.Kind+" "+s.Lock.Name))
 	}
 	fields = append(fields, migrationFields(ec, related)...)
 	for _, f := range s.Features {

@@ -101,7 +101,7 @@ func (e Etcd) Healthy(notReady string) metav1.Condition {
 	_, alarm := e.DBSizeAndAlarm()
 	switch count, lock := e.Summary().ReadyMembers, e.Status().Lock; {
 	case lock != nil:
-		return tenant.ConditionFalse(kind, "NotReady", lock.Kind+" "+lock.Name+" has stopped the members")
+		return tenant.ConditionFalse(kind, "NotReady", lock.Kind+" "+lock.Name+" has locked etcd to replace its data")
 	case e.available().Reason == v1alpha1.UnreachableReason:
 		return tenant.ConditionFalse(kind, v1alpha1.UnreachableReason,
 			"the operator cannot reach members whose pods are ready; check the cluster DNS and NetworkPolicies")
