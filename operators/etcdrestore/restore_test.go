@@ -3,7 +3,6 @@ package etcdrestore_test
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -12,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -122,6 +120,7 @@ func TestBackUpAndRestore(t *testing.T) {
 		f.checkDrill(backup)
 		f.checkRefusals(backup)
 		f.checkSecretQuota(backup)
+		f.checkRejectedChanges()
 		f.checkPointInTime(backup)
 		f.checkCancel()
 	})
@@ -239,30 +238,6 @@ func (f *fixture) checkRefusals(backup *v1alpha1.EtcdBackup) {
 	if after := f.cluster(); after.ResourceVersion != before.ResourceVersion {
 		f.t.Errorf("a refused restore has changed the EtcdCluster to %+v", after.Status)
 	}
-}
-
-// checkSecretQuota leaves no room for the seed pod's Secret, which is created only after the members have stopped.
-func (f *fixture) checkSecretQuota(backup *v1alpha1.EtcdBackup) {
-	quota := &corev1.ResourceQuota{ObjectMeta: meta(f.names.Namespace, "secrets")}
-	f.create(quota)
-	full := corev1.ResourceList{corev1.ResourceSecrets: resource.MustParse("1")}
-	quota.Status = corev1.ResourceQuotaStatus{Hard: full, Used: full}
-	must(f.t, f.Status().Update(f.t.Context(), quota))
-	restore := f.request("no-secret", v1alpha1.EtcdRestoreSpec{
-		Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}, ReplaceClusterID: f.cluster().Status.Identity.ClusterID,
-	})
-	f.await(restore, v1alpha1.FailedCreateReason)
-	if lock := f.cluster().Status.Lock; lock != nil || restore.Status.Phase != v1alpha1.RestoreVerifying {
-		f.t.Fatalf("the restore is %s, and the lock %v", restore.Status.Phase, lock)
-	}
-	must(f.t, f.Delete(f.t.Context(), restore))
-	etcdtest.Eventually(f.t, func(ctx context.Context) error {
-		if err := f.Get(ctx, client.ObjectKeyFromObject(restore), restore); err != nil {
-			return client.IgnoreNotFound(err)
-		}
-		return errors.New("the restore still exists")
-	})
-	must(f.t, f.Delete(f.t.Context(), quota))
 }
 
 func (f *fixture) checkPointInTime(backup *v1alpha1.EtcdBackup) {

@@ -118,23 +118,6 @@ func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {
 	return nil
 }
 
-func (r *Reconciler) observeAdmission(ctx context.Context, s *state) (err error) {
-	spec := s.Restore.Spec
-	// A dry run checks before its own pods count against a quota.
-	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
-	if s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.workload != nil && needsPod {
-		// The members are not stopped unless the pod that replaces their data would be admitted.
-		s.SeedRefused = r.Config.Problem()
-		if s.SeedRefused.Reason == "" {
-			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))
-		}
-		if secret := s.newSeedSecret(); secret != nil && err == nil && s.SeedRefused.Reason == "" {
-			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, secret)
-		}
-	}
-	return err
-}
-
 // sourceUID identifies the prepare pod from which a seed pod can download.
 func (s *state) sourceUID() string {
 	if !s.Prepare.Running || s.Prepare.Terminating {
