@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
@@ -108,10 +109,16 @@ func (w Workload) statefulSet(objects Set, template corev1.PodTemplateSpec, hist
 	claim := metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: w.Spec.Meta.Labels, Annotations: w.Spec.Meta.Annotations}
 	set := objects.StatefulSet(w.statefulSetReplicas(), template, Claim(claim, w.Spec.Storage))
 	metav1.SetMetaDataAnnotation(&set.ObjectMeta, HistoryAnnotation, history.Annotation())
-	if w.Refusal != "" && len(w.MissingPods()) > 0 {
+	if w.Refusal != "" && len(w.MissingPods()) > 0 || w.awaitsReplacementPod() {
 		RetryCreation(&set.ObjectMeta, w.Now)
 	}
 	return set
+}
+
+// awaitsReplacementPod reports whether the StatefulSet has yet to create the pod of a member that is being replaced. Its
+// attempts fail, and it backs off, for as long as the old claim is being deleted.
+func (w Workload) awaitsReplacementPod() bool {
+	return w.Cluster.Status.Disruption == v1alpha1.ReplacingMemberReason && len(w.MissingPods()) > 0
 }
 
 // minAvailable sizes the PodDisruptionBudget. A single member gets none (0) unless requested, as it would block drains.

@@ -155,6 +155,8 @@ func (w Workload) rolloutProblem(hash string, h History, next disruption.Step) P
 	case w.isStopped(): // No member has to be ready.
 	case h.Good != nil && h.Good.Annotations[HashAnnotation] != hash:
 		return Problem{RollingOutReason, "waiting for all members to be ready" + w.unreadyPods()}
+	case w.awaitsReplacementPod():
+		return Problem{ProgressingReason, "waiting for the StatefulSet to create " + strings.Join(w.MissingPods(), ", ")}
 	case !h.Recreated.IsZero():
 		return Problem{ProgressingReason, "waiting for the members of the recreated StatefulSet" + w.unreadyPods()}
 	case w.count(Pod.staysReady) == 0:
