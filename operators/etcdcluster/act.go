@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -23,9 +22,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/controller/conditions"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/successor"
 )
 
 const (
@@ -70,6 +69,8 @@ func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) erro
 	err := s.checkNeeds(ctx, action.Needs)
 	if err == nil {
 		err = s.execute(ctx, action)
+	} else {
+		action = plan.Action{Operation: plan.DryRun, Name: "for " + s.target.PodName(action.Needs.Ordinal)}
 	}
 	s.state.record(action, err, s.Clock.Now())
 	operation := string(action.Operation)
@@ -113,7 +114,7 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 		return cmp.Or(start, now)
 	}
 	h.RefusedSince = since(h.RefusedSince, errors.Is(err, rpctypes.ErrUnhealthy))
-	h.RejectedSince, h.LastError = since(h.RejectedSince, isRejection(err)), ""
+	h.RejectedSince, h.LastError = since(h.RejectedSince, successor.IsRejection(err)), ""
 	if err != nil {
 		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, member.DescribeError(err))
 	}
@@ -148,24 +149,29 @@ func (s *session) execute(ctx context.Context, action plan.Action) error {
 	}
 }
 
-// grantJoin creates the join ConfigMap, which lets one empty member start as a learner. The StatefulSet owns it.
 func (s *session) grantJoin(ctx context.Context, action plan.Action) error {
 	owner := &appsv1.StatefulSet{}
 	if err := s.Direct.Get(ctx, s.key(s.target.Name), owner); err != nil {
 		return err
 	}
-	return s.Client.Create(ctx, s.newJoinConfigMap(owner, action))
+	return s.Client.Create(ctx, successor.JoinConfigMap(s.target.Cluster, owner, action.MemberID, action.Value))
 }
 
-func (s *session) newJoinConfigMap(owner *appsv1.StatefulSet, action plan.Action) *corev1.ConfigMap {
-	return &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: s.target.Namespace, Name: s.target.JoinConfigMap(), Labels: owner.Labels,
-			Annotations:     map[string]string{learnerAnnotation: strconv.FormatUint(action.MemberID, 16)},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: owner.Name, UID: owner.UID}},
-		},
-		Data: map[string]string{etcdnames.InitialClusterKey: action.Value, etcdnames.InitialClusterStateKey: "existing"},
+// checkNeeds makes the writes that have to follow an action as dry runs.
+func (s *session) checkNeeds(ctx context.Context, needs plan.Needs) error {
+	if needs.Kind == plan.NeedsNothing {
+		return nil
 	}
+	c := successor.Checker{Client: s.Client, Direct: s.Direct, Names: s.target.Cluster, StatefulSet: &appsv1.StatefulSet{}}
+	switch err := s.Direct.Get(ctx, s.key(s.target.Name), c.StatefulSet); {
+	case err != nil:
+		return err
+	case needs.Kind == plan.NeedsJoinConfigMap:
+		return c.Join(ctx)
+	case needs.Kind == plan.NeedsPod:
+		return c.RecreatePod(ctx, needs.Ordinal)
+	}
+	return c.Replace(ctx, needs.Ordinal)
 }
 
 func (s *session) request(ctx context.Context, action plan.Action) error {

@@ -19,10 +19,8 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/operators/internal/successor"
 )
-
-// learnerAnnotation on the join ConfigMap is the ID of the learner that it was made for, in hexadecimal.
-const learnerAnnotation = "metapilot.io/learner-id"
 
 // readWorkload reads the StatefulSet, the ConfigMaps, and each ordinal's pod, claim and node from the API server.
 func (s *session) readWorkload(ctx context.Context) (plan.Workload, error) {
@@ -37,7 +35,7 @@ func (s *session) readWorkload(ctx context.Context) (plan.Workload, error) {
 		w.Exists, w.Replicas, w.Joinable = true, ptr.Deref(set.Spec.Replicas, 1), s.isJoinable(set.Spec.Template.Spec)
 	}
 	if join != nil {
-		id, _ := strconv.ParseUint(join.Annotations[learnerAnnotation], 16, 64) // An invalid ID matches no learner.
+		id, _ := strconv.ParseUint(join.Annotations[successor.LearnerAnnotation], 16, 64) // An invalid ID matches no learner.
 		w.Grant = &plan.Grant{UID: string(join.UID), MemberID: id, Created: join.CreationTimestamp.Time}
 	}
 	for ordinal := range int32(etcdnames.MaxMembers) {

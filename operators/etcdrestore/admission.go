@@ -4,69 +4,118 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
-	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/successor"
 )
 
+// webhookGrace is the age up to which a restore waits for a webhook that is down without being Stalled.
+const webhookGrace = time.Minute
+
 // observeAdmission makes the writes that follow the lock as dry runs. The members are not stopped unless all would pass.
-func (r *Reconciler) observeAdmission(ctx context.Context, s *state) (err error) {
-	spec := s.Restore.Spec
-	// A dry run checks before its own pods count against a quota.
-	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
-	if s.Restore.Status.Phase != v1alpha1.RestoreVerifying || s.workload == nil || !needsPod {
+func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
+	if !s.needsAdmissionCheck() {
 		return nil
 	}
-	s.SeedRefused, err = r.findRejection(ctx, s)
-	return err
-}
-
-// findRejection returns the first problem, or the zero value.
-func (r *Reconciler) findRejection(ctx context.Context, s *state) (agentpod.Problem, error) {
-	if problem := r.Config.Problem(); problem.Reason != "" {
-		return problem, nil
+	s.SeedRefused = r.Config.Problem()
+	if s.SeedRefused.Reason != "" {
+		return nil
 	}
-	created := []client.Object{r.newSeedPod(s, 0, 0)}
-	if secret := s.newSeedSecret(); secret != nil {
-		created = append(created, secret)
-	}
-	for _, object := range created {
-		if problem, err := agentrun.CheckAdmission(ctx, r.Client, object); err != nil || problem.Reason != "" {
-			return problem, err
-		}
-	}
-	err := r.tryChanges(ctx, s)
-	if agentrun.IsRefused(err) {
-		return agentpod.Refused(err.Error()), nil
-	}
-	return agentpod.Problem{}, err
-}
-
-// tryChanges scales the StatefulSet to zero, annotates one claim and deletes another, all as dry runs.
-func (r *Reconciler) tryChanges(ctx context.Context, s *state) error {
-	c := client.NewDryRunClient(r.Client)
-	if err := c.Patch(ctx, s.workload.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":0}}`))); err != nil {
-		return fmt.Errorf("StatefulSet %s cannot be scaled to zero: %w", s.workload.Name, err)
-	}
-	claims := slices.DeleteFunc(slices.Clone(s.claims[:]), func(c *corev1.PersistentVolumeClaim) bool {
-		return c == nil || c.DeletionTimestamp != nil
-	})
-	mark := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, plan.UIDAnnotation, s.Restore.UID))
-	if len(claims) > 0 {
-		if err := client.IgnoreNotFound(c.Patch(ctx, claims[0].DeepCopy(), mark)); err != nil {
-			return fmt.Errorf("PersistentVolumeClaim %s cannot be annotated: %w", claims[0].Name, err)
-		}
-	}
-	if len(claims) > 1 {
-		if err := client.IgnoreNotFound(c.Delete(ctx, claims[1])); err != nil {
-			return fmt.Errorf("PersistentVolumeClaim %s cannot be deleted: %w", claims[1].Name, err)
+	for _, try := range []func(context.Context, *state) error{r.trySeed, r.tryStop, r.tryRestart} {
+		switch err := try(ctx, s); {
+		case err == nil:
+		case successor.IsWebhookDown(err) && s.Restore.Spec.DryRun, !successor.IsRejection(err): // It says nothing about the restore.
+			return err
+		default:
+			s.SeedRefused = agentpod.Refused(err.Error())
+			s.SeedRefused.Transient = successor.IsWebhookDown(err) && s.Now.Sub(s.Restore.CreationTimestamp.Time) < webhookGrace
+			return nil
 		}
 	}
 	return nil
+}
+
+func (s *state) needsAdmissionCheck() bool {
+	spec := s.Restore.Spec
+	// A dry run checks before its own pods count against a quota.
+	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
+	return s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.Restore.DeletionTimestamp == nil && s.workload != nil && needsPod
+}
+
+func (r *Reconciler) trySeed(ctx context.Context, s *state) error {
+	pod := r.newSeedPod(s, 0, 0)
+	err := client.IgnoreAlreadyExists(r.Client.Create(ctx, pod.DeepCopy(), client.DryRunAll))
+	if err != nil && (!strings.Contains(err.Error(), "exceeded quota: ") || !r.fitsWithoutMembers(ctx, s, pod)) {
+		return fmt.Errorf("pod %s is rejected: %w", pod.Name, err)
+	}
+	if secret := s.newSeedSecret(); secret != nil {
+		if err := client.IgnoreAlreadyExists(r.Client.Create(ctx, secret, client.DryRunAll)); err != nil {
+			return fmt.Errorf("the Secret %s is rejected: %w", secret.Name, err)
+		}
+	}
+	return nil
+}
+
+// fitsWithoutMembers reports whether the quotas have room for the seed pod once the members have stopped.
+func (r *Reconciler) fitsWithoutMembers(ctx context.Context, s *state, seed *corev1.Pod) bool {
+	members := slices.DeleteFunc(slices.Clone(s.pods[:]), func(p *corev1.Pod) bool { return p == nil })
+	if len(members) == 0 || s.Restore.Spec.DryRun && s.Restore.Spec.Survivor != nil { // That pod runs beside the members.
+		return false
+	}
+	owner, agent := &appsv1.StatefulSet{ObjectMeta: s.workload.ObjectMeta}, seed.Spec.Containers[0]
+	owner.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: seed.ObjectMeta, Spec: seed.Spec}
+	refusal, err := podresize.CheckSize(ctx, r.Client, members, 1, podresize.Replacement{Owner: owner, Container: agent.Name, Size: agent.Resources})
+	return refusal == "" && err == nil
+}
+
+// tryStop tries to stop the members, to mark the claim that gets the data, and to delete the others.
+func (r *Reconciler) tryStop(ctx context.Context, s *state) error {
+	stop := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":0}}`))
+	if err := r.Client.Patch(ctx, s.workload.DeepCopy(), stop, client.DryRunAll); err != nil {
+		return fmt.Errorf("StatefulSet %s could not be scaled to zero: %w", s.workload.Name, err)
+	}
+	checker, claims := r.checker(s), 0
+	for i := range int32(len(s.claims)) {
+		var err error
+		if s.pods[i] != nil {
+			err = checker.DeletePod(ctx, i)
+		}
+		if s.claims[i] != nil && err == nil {
+			try := checker.DeleteClaim
+			if claims == 0 {
+				try = checker.AnnotateClaim
+			}
+			claims, err = claims+1, try(ctx, i)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tryRestart tries to bring all members back. That matters only for a cluster that serves clients now: one that is down, or that
+// awaits the data of a migration or mirror, is better off with the data on one volume.
+func (r *Reconciler) tryRestart(ctx context.Context, s *state) error {
+	if !apimeta.IsStatusConditionTrue(s.Cluster.Status.Conditions, v1alpha1.AvailableCondition) || s.Restore.Spec.Agent != nil {
+		return nil
+	}
+	if last := s.target.Members - 1; last > 0 {
+		return r.checker(s).Replace(ctx, last)
+	}
+	return r.checker(s).RecreatePod(ctx, 0)
+}
+
+func (r *Reconciler) checker(s *state) successor.Checker {
+	return successor.Checker{Client: r.Client, Direct: r.Direct, Names: s.Names, StatefulSet: s.workload}
 }

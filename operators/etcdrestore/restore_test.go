@@ -121,6 +121,8 @@ func TestBackUpAndRestore(t *testing.T) {
 		f.checkRefusals(backup)
 		f.checkSecretQuota(backup)
 		f.checkRejectedChanges()
+		f.checkExactPodQuota(backup)
+		f.checkFailingWebhook()
 		f.checkPointInTime(backup)
 		f.checkCancel()
 	})
@@ -149,7 +151,9 @@ func TestBackUpAndRestore(t *testing.T) {
 		f := newFixture(t, binary, etcdnames.Cluster{Namespace: fleet, Name: clusterName})
 		f.createNamespace(fleet, map[string]string{})
 		f.create(f.standalone(v1alpha1.InitialDataEmpty))
-		f.checkPlacementIsCorrected(f.startCluster("fleet/prod/first"))
+		backup := f.startCluster("fleet/prod/first")
+		f.checkRejectedRestart()
+		f.checkPlacementIsCorrected(backup)
 	})
 }
 

@@ -52,6 +52,8 @@ const (
 	DeletePod   Operation = "DeletePod"
 	DeleteClaim Operation = "DeleteClaim"
 	ExpandClaim Operation = "ExpandClaim"
+	// DryRun is in no plan. It names the check of Needs in errors and events.
+	DryRun Operation = "DryRun"
 )
 
 // Action is one change. Each operation uses only some of the fields.
@@ -75,12 +77,23 @@ type Action struct {
 	Needs Needs
 }
 
-// Needs are the objects that have to be created after an action, for it to do more good than harm.
+// Needs is what has to be created for the member at Ordinal after an action, for the action to do more good than harm.
 type Needs struct {
-	// Pod and Claim name objects that are going to be deleted and created again. A Claim comes with its Pod.
-	Pod, Claim    string
-	JoinConfigMap bool
+	Kind    NeedsKind
+	Ordinal int32
 }
+
+// NeedsKind names the objects of Needs.
+type NeedsKind int
+
+// Values of NeedsKind.
+const (
+	NeedsNothing NeedsKind = iota
+	NeedsJoinConfigMap
+	NeedsPod
+	// NeedsReplacement is a new pod, a new claim and the join ConfigMap.
+	NeedsReplacement
+)
 
 // step is the result of one check: a condition to report, and actions. The zero value means there is nothing to do.
 type step struct {
@@ -91,9 +104,9 @@ type step struct {
 func (s step) isSet() bool { return s.Reason != "" }
 
 // needing makes the step's actions depend on objects that admission has to accept.
-func (s step) needing(needs Needs) step {
+func (s step) needing(kind NeedsKind, ordinal int32) step {
 	if len(s.actions) > 0 {
-		s.actions[0].Needs = needs // The others run only after it.
+		s.actions[0].Needs = Needs{kind, ordinal} // The others run only after it.
 	}
 	return s
 }

@@ -51,7 +51,7 @@ func (c *cluster) advanceLearner() step {
 	switch {
 	case m.Name == "" && !c.isGranted(m): // etcd lists a member without a name until it has started once.
 		s := progress(reason, "giving the learner "+m.name+" a new volume", append(c.wipe(m), c.grant(m))...)
-		return s.needing(Needs{JoinConfigMap: true}) // Or each new pod and claim would be deleted again.
+		return s.needing(NeedsJoinConfigMap, m.ordinal) // Or each new pod and claim would be deleted again.
 	case m.healthy && m.Name != "" && !isLosingVolume(m):
 		request.Operation = Promote
 		return progress(reason, "promoting the learner "+m.name, append(c.revoke(), request)...)

@@ -123,9 +123,8 @@ func (c *cluster) addLearner() step {
 			return c.waitForTemplate()
 		}
 		name := c.Names.PodName(int32(i))
-		return progress(c.joinReason(), "adding "+name+" as a learner", Action{
-			Operation: AddLearner, Name: name, Value: slot.PeerURL, Endpoint: c.leaderEndpoint(), Needs: Needs{JoinConfigMap: true},
-		})
+		add := Action{Operation: AddLearner, Name: name, Value: slot.PeerURL, Endpoint: c.leaderEndpoint()}
+		return progress(c.joinReason(), "adding "+name+" as a learner", add).needing(NeedsJoinConfigMap, int32(i))
 	}
 	return step{}
 }
@@ -181,15 +180,15 @@ func (c *cluster) evacuate() step {
 	if !found || len(c.members) == 1 || len(c.healthyVoters()) < len(c.members) {
 		return step{}
 	}
-	return c.replace(m, "its volume is being deleted").needing(c.successorNeeds(m))
+	return c.withSuccessor(c.replace(m, "its volume is being deleted"), m)
 }
 
-// successorNeeds returns what it takes to replace a member. It applies to one that still serves: a failed one is removed in any case.
-func (c *cluster) successorNeeds(m member) Needs {
+// withSuccessor keeps a member that still serves until it can be replaced. A failed one is removed in any case.
+func (c *cluster) withSuccessor(s step, m member) step {
 	if m.ordinal >= c.Desired {
-		return Needs{}
+		return s
 	}
-	return Needs{Pod: m.name, Claim: c.Names.ClaimName(m.ordinal), JoinConfigMap: true}
+	return s.needing(NeedsReplacement, m.ordinal)
 }
 
 // lastCopyAtRisk reports an only voter that runs on a deleted volume, until a second member has its data.

@@ -53,9 +53,9 @@ func (c *cluster) evict(m member, request drainapi.Move, why string) step {
 	case !m.healthy:
 		return s
 	case request.Replace:
-		return s.needing(c.successorNeeds(m))
+		return c.withSuccessor(s, m)
 	}
-	return s.needing(Needs{Pod: m.name})
+	return s.needing(NeedsPod, m.ordinal)
 }
 
 func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {

@@ -12,7 +12,7 @@ import (
 // checkDryRunAdmission fails a dry run if admission would reject a step of the real restore.
 func (d *decision) checkDryRunAdmission() phase.Outcome {
 	if d.spec.DryRun && d.SeedRefused.Reason != "" && !d.SeedRefused.Transient {
-		return d.fail(d.SeedRefused.Reason, "the restore could not write the data: %s", d.SeedRefused.Message)
+		return d.fail(d.SeedRefused.Reason, "the restore would be blocked: %s", d.SeedRefused.Message)
 	}
 	return phase.Proceed()
 }

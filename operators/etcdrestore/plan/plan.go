@@ -89,7 +89,7 @@ type Observed struct {
 
 	// SourceProblem is a missing EtcdBackup, Secret or volume.
 	SourceProblem agentpod.Problem `json:"sourceProblem"`
-	// SeedRefused is why admission would reject the seed pod, its Secret, or a change to the StatefulSet or the claims.
+	// SeedRefused is why admission would reject the seed pod, or another write that follows the lock.
 	SeedRefused agentpod.Problem `json:"seedRefused"`
 	// ExpectedRevision is the least that the prepare pod must find, if it restores the latest revision.
 	ExpectedRevision int64 `json:"expectedRevision"`
