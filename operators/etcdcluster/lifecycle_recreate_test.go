@@ -19,13 +19,14 @@ import (
 )
 
 // protectClaims makes the API server refuse or allow the deletion of claims, which is the last step of a restore.
+// The restore's own dry runs pass, as if the policy had come after them. It makes none for the first claim.
 func (s *subject) protectClaims(protect bool) {
 	meta := metav1.ObjectMeta{Name: "claims"}
 	policy := &admissionregistrationv1.ValidatingAdmissionPolicy{ObjectMeta: meta}
 	binding := &admissionregistrationv1.ValidatingAdmissionPolicyBinding{ObjectMeta: meta}
 	s.must(yaml.UnmarshalStrict([]byte(`
 matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE]}]}
-validations: [{expression: "false", reason: Forbidden}]`), &policy.Spec))
+validations: [{expression: "request.dryRun && !request.name.endsWith('-0')", reason: Forbidden}]`), &policy.Spec))
 	s.must(yaml.UnmarshalStrict([]byte(`{policyName: claims, validationActions: [Deny]}`), &binding.Spec))
 	for _, o := range []client.Object{policy, binding} {
 		if protect {
