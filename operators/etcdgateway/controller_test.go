@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -202,26 +200,12 @@ func (f *fixture) checkRejectedPodsAreRetried(d *appsv1.Deployment) {
 }
 
 func (f *fixture) checkFailingWebhook() {
-	untrusted := httptest.NewTLSServer(nil)
-	defer untrusted.Close()
-	hook := &admissionregistrationv1.ValidatingWebhookConfiguration{}
-	must(f.t, yaml.UnmarshalStrict(fmt.Appendf(nil, `
-metadata: {name: failing}
-webhooks:
-- name: failing.metapilot.io
-  clientConfig: {url: %q}
-  rules: [{apiGroups: [""], apiVersions: [v1], resources: [configmaps], operations: [CREATE, UPDATE]}]
-  admissionReviewVersions: [v1]
-  sideEffects: None`, untrusted.URL), hook), f.Create(f.t.Context(), hook))
-	f.eventually(func(ctx context.Context) error {
-		if f.Create(ctx, &corev1.ConfigMap{ObjectMeta: named("default", "probe")}, client.DryRunAll) == nil {
-			return fmt.Errorf("the webhook %s is not called yet", hook.Name)
-		}
-		return nil
+	remove := testenv.FailWebhook(f.t, f.Client, "CREATE, UPDATE", "configmaps", func(ctx context.Context) error {
+		return f.Create(ctx, &corev1.ConfigMap{ObjectMeta: named("default", "probe")}, client.DryRunAll)
 	})
 	f.patch(`spec: {gateway: {presets: [Events]}}`)
-	f.await(v1alpha1.EtcdGatewayDegraded, "failing.metapilot.io")
-	must(f.t, f.Delete(f.t.Context(), hook))
+	f.await(v1alpha1.EtcdGatewayDegraded, testenv.FailingWebhook)
+	remove()
 	f.await(v1alpha1.EtcdGatewayReady, "")
 }
 

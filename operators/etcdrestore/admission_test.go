@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http/httptest"
 	"strings"
 
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -16,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
@@ -104,29 +101,11 @@ func (f *fixture) checkExactPodQuota(backup *v1alpha1.EtcdBackup) {
 
 // checkFailingWebhook expects a restore to name the webhook that holds it, and to go away when it is deleted.
 func (f *fixture) checkFailingWebhook() {
-	untrusted := httptest.NewTLSServer(nil)
-	defer untrusted.Close()
-	hook := &admissionregistrationv1.ValidatingWebhookConfiguration{}
-	must(f.t, yaml.UnmarshalStrict(fmt.Appendf(nil, `
-metadata: {name: failing}
-webhooks:
-- name: failing.metapilot.io
-  clientConfig: {url: %q}
-  rules: [{apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE]}]
-  admissionReviewVersions: [v1]
-  sideEffects: None`, untrusted.URL), hook), f.Create(f.t.Context(), hook))
-	awaitFailure := func(want bool) {
-		etcdtest.Eventually(f.t, func(ctx context.Context) error {
-			if err := f.Delete(ctx, claim(f.names.Namespace, f.names.ClaimName(1)), client.DryRunAll); (err != nil) != want {
-				return errors.Join(err, errors.New("the API server has not seen the change yet"))
-			}
-			return nil
-		})
-	}
-	awaitFailure(true)
-	f.checkStopsNothing("no-webhook", v1alpha1.EtcdRestoreSpec{Empty: true}, "failing.metapilot.io")
-	must(f.t, f.Delete(f.t.Context(), hook))
-	awaitFailure(false)
+	remove := testenv.FailWebhook(f.t, f.Client, "DELETE", "persistentvolumeclaims", func(ctx context.Context) error {
+		return f.Delete(ctx, claim(f.names.Namespace, f.names.ClaimName(1)), client.DryRunAll)
+	})
+	f.checkStopsNothing("no-webhook", v1alpha1.EtcdRestoreSpec{Empty: true}, testenv.FailingWebhook)
+	remove()
 }
 
 // checkStopsNothing expects a confirmed restore to report a rejection before it locks the cluster, and then deletes it.
