@@ -144,6 +144,7 @@ const (
 	UnreachableReason        = v1alpha1.UnreachableReason
 	MemberUnhealthyReason    = "MemberUnhealthy"
 	ChangeRefusedReason      = "MemberChangeRefused"
+	JoinFailingReason        = "JoinFailing"
 	UnknownMemberReason      = "UnknownMember"
 	WaitingForTemplateReason = "WaitingForTemplate"
 	WaitingForClientsReason  = "WaitingForClients"

@@ -39,7 +39,8 @@ func Decide(o Observed) Plan {
 	if p.Status.Hibernated || c.mayHibernate() {
 		return c.hibernated(p, dataLoss)
 	}
-	s := c.whileRejected(firstOf(func() step { return dataLoss }, c.withoutQuorum, c.bootstrap, c.nextChange))
+	s := firstOf(func() step { return dataLoss }, c.withoutQuorum, c.bootstrap, c.nextChange)
+	s = c.whileJoinFails(c.whileRejected(s))
 	p.Actions, p.Expansions = s.actions, c.expansions()
 	p.Status.Replicas = c.replicas(dataLoss.isSet())
 	c.report(&p, s)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 const (
@@ -70,7 +72,7 @@ func (c *cluster) joinFailure(m member) string {
 		return "its volume is being deleted"
 	case m.healthy || !c.hasElapsed(m.unhealthySince, joinRetry):
 		return ""
-	case c.hasElapsed(m.unhealthySince, max(joinTimeout, c.replaceAfter())):
+	case c.hasJoinTimedOut(m):
 		return "it has not caught up in time"
 	case isInconsistent(m):
 		return "its data differs from that of the voters"
@@ -80,6 +82,27 @@ func (c *cluster) joinFailure(m member) string {
 		return "its WAL or database is damaged"
 	}
 	return ""
+}
+
+func (c *cluster) hasJoinTimedOut(learner member) bool {
+	return c.hasElapsed(learner.unhealthySince, max(joinTimeout, c.replaceAfter()))
+}
+
+// whileJoinFails stalls a join that has timed out, or whose pod does not run after joinTimeout, until a learner has caught up.
+// It is still retried. A stalled workload names a more specific cause.
+func (c *cluster) whileJoinFails(s step) step {
+	m, found := c.learner()
+	if s.Stalled || s.Reason != c.joinReason() || m.healthy || c.workloadProblem().Stalled {
+		return s
+	}
+	overdue := found && c.hasHadQuorumFor(joinTimeout) &&
+		(c.hasJoinTimedOut(m) || !m.Pod.running() && c.hasElapsed(m.unhealthySince, joinTimeout))
+	if overdue || c.storedCondition(v1alpha1.StalledCondition).Reason == JoinFailingReason {
+		s.Stalled, s.Reason = true, JoinFailingReason
+		s.Message = fmt.Sprintf("a new member has failed to join for more than ten minutes (%s); check the events and logs of its pod "+
+			"in namespace %s. The join is retried", s.Message, c.Names.Namespace)
+	}
+	return s
 }
 
 // wipe deletes the claim and pod that an earlier member has left at the learner's ordinal. It runs only before the join

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
@@ -80,6 +81,9 @@ var settings = map[string]func(*world, int64){
 		if w.cluster.Status.Lock = nil; n == 1 {
 			w.cluster.Status.Lock = &v1alpha1.EtcdLock{Kind: "EtcdRestore", Name: "r"}
 		}
+	},
+	"replace-after": func(w *world, minutes int64) {
+		w.cluster.Spec.Maintenance.ReplaceAfter = &metav1.Duration{Duration: time.Duration(minutes) * time.Minute}
 	},
 	"restore-at": (*world).restoreAt,
 }

@@ -17,7 +17,7 @@ func (c *cluster) quorumSpread() metav1.Condition {
 	}
 	_, unscheduled := c.find(func(m member) bool { return m.Node.Name == "" })
 	if unscheduled || len(c.voters()) != int(c.Desired) {
-		unknown := falseCondition(conditionType, NotScheduledReason, "not all members have joined and have a node")
+		unknown := falseCondition(conditionType, NotScheduledReason, "a member has yet to join, to leave or to get a node")
 		unknown.Status = metav1.ConditionUnknown
 		return unknown
 	}

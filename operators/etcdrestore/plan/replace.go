@@ -59,6 +59,9 @@ func (d *decision) awaitStopped() phase.Outcome {
 		responds, hasChosenVolume := m.Revision > 0, name == d.status.Member
 		switch {
 		case !m.Pod.Exists: // This member has stopped.
+		case !m.Pod.Terminating && !d.settling():
+			return phase.Stall(PodStuckReason, fmt.Sprintf("pod %s has not been deleted; run kubectl -n %s describe statefulset %s "+
+				"to find the policy or webhook that prevents it", name, d.Names.Namespace, d.Names.Name))
 		case !m.Pod.Overdue:
 			return d.wait("waiting for pod %s to terminate", name)
 		case !m.NodeDown || responds || hasChosenVolume:

@@ -14,11 +14,17 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
-func (r *run) isMoving(m nodeplan.Move) bool {
-	return slices.ContainsFunc(r.Status.Moves, func(active v1alpha1.ActiveMove) bool {
-		return active.Name == m.Name && active.Namespace == m.Namespace
-	})
+// activeMove returns the move of a pod that is in progress, or nil.
+func (r *run) activeMove(m nodeplan.Move) *v1alpha1.ActiveMove {
+	for i, active := range r.Status.Moves {
+		if active.Name == m.Name && active.Namespace == m.Namespace {
+			return &r.Status.Moves[i]
+		}
+	}
+	return nil
 }
+
+func (r *run) isMoving(m nodeplan.Move) bool { return r.activeMove(m) != nil }
 
 // admit starts the pod moves that are safe and within the limits. For the others, it sets Message to the obstacle.
 func (r *run) admit(moves []nodeplan.Move) {

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -123,6 +124,17 @@ func (r *run) advanceMember(m v1alpha1.ActiveMove) string {
 		return r.withError("waiting for EtcdCluster "+m.EtcdCluster, ec)
 	}
 	return "EtcdCluster " + m.EtcdCluster + ": " + c.Message
+}
+
+// whyStalled returns why a member's move needs a user, or "". A stalled cluster gets stalledGrace to complete the move anyway.
+func (r *run) whyStalled(m v1alpha1.ActiveMove) string {
+	const stalledGrace = 2 * time.Minute
+	if ec := r.planner.EtcdCluster(m.EtcdCluster); ec != nil && r.Now.Sub(m.Time.Time) >= stalledGrace {
+		if c := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition); c != nil {
+			return "EtcdCluster " + m.EtcdCluster + " is stalled: " + c.Message
+		}
+	}
+	return ""
 }
 
 func (r *run) advancePod(m v1alpha1.ActiveMove) string {

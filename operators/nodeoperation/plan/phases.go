@@ -82,8 +82,11 @@ func (r *run) revalidate() nodeplan.Result {
 	result.Moves = slices.DeleteFunc(result.Moves, r.bypassedCordon)
 	for i := range result.Moves {
 		m := &result.Moves[i]
-		if r.isMoving(*m) { // A pod's own move can make it look unhealthy or without capacity.
+		if active := r.activeMove(*m); active != nil { // A pod's own move can make it look unhealthy or without capacity.
 			m.BlockedBy, m.Message = "", "it is being moved"
+			if why := r.whyStalled(*active); why != "" {
+				m.BlockedBy, m.Message = v1alpha1.EtcdUnavailableReason, why
+			}
 		}
 		if m.Guard {
 			r.requests.guard(r.name(), *m)
@@ -199,6 +202,9 @@ func (r *run) finish() phase.Outcome {
 func (r *run) progress(result nodeplan.Result) phase.Outcome {
 	limit := cmp.Or(r.spec.MoveTimeout, &metav1.Duration{Duration: 15 * time.Minute}).Duration
 	for _, m := range r.Status.Moves {
+		if why := r.whyStalled(m); why != "" {
+			return phase.Stall(v1alpha1.EtcdUnavailableReason, fmt.Sprintf("the move of pod %s/%s has not completed, and %s", m.Namespace, m.Name, why))
+		}
 		if r.Now.Sub(m.Time.Time) > limit {
 			return phase.Stall(v1alpha1.MoveTimedOutReason, fmt.Sprintf("moving pod %s/%s has taken more than %s: %s; remove "+
 				"the cause, or cancel the operation", m.Namespace, m.Name, limit, m.Message))

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -71,6 +72,34 @@ func TestADrainThatWaitsForAStuckLearnerStalls(t *testing.T) {
 	w.want(op, "Draining/EtcdUnavailable", "a1", 0)
 	ec.Status.Disruption = ""
 	w.want(op, "Draining/Draining", "a1", 0)
+}
+
+func TestAMoveWhoseClusterIsStalledStallsTheDrain(t *testing.T) {
+	w := newWorld(t)
+	ec, pods := w.AddEtcd("t", corev1.LabelHostname, "a1", "b1", "c1")
+	w.AddBudget("etcd", pods[0], 3, 2)
+	serving := ec.Status.Conditions
+	ec.Status.Conditions = append(serving, metav1.Condition{
+		Type: v1alpha1.StalledCondition, Status: metav1.ConditionTrue, Message: "admission blocks the next step",
+	})
+	op := w.drain("a1")
+	want := func(state string, blocked int32) {
+		t.Helper()
+		w.want(op, state, "a1", 0)
+		if op.Status.BlockedPods != blocked || drainapi.MoveOf(ec) == nil {
+			t.Fatalf("got %d blocked pods and the request %v, want %d and a request", op.Status.BlockedPods, drainapi.MoveOf(ec), blocked)
+		}
+	}
+	want("Draining/Draining", 0) // The cause may be one that does not affect the move.
+	w.now = w.now.Add(2 * time.Minute)
+	want("Draining/EtcdUnavailable", 1)
+	if m := op.Status.Plan.Pods[0]; !strings.Contains(m.Message, "admission blocks the next step") {
+		t.Errorf("the plan has %+v", m)
+	}
+	pods[0].Spec.NodeName, pods[0].Status = "b2", corev1.PodStatus{} // Its replacement does not start.
+	want("Draining/EtcdUnavailable", 0)
+	ec.Status.Conditions = serving
+	want("Draining/Draining", 0)
 }
 
 func TestAnOnlyMemberMayNotRestartWhileAnotherToolDrainsItsNode(t *testing.T) {

@@ -67,7 +67,7 @@ func withRemedy(p problem) problem {
 	if p.Reason != v1alpha1.FailedCreateReason && p.Reason != etcdset.ReplacementRefusedReason {
 		return p
 	}
-	return problem{Reason: v1alpha1.FailedCreateReason, Message: p.Message + "; change spec.managed, or the quota or policy that rejects the pods"}
+	return problem{Reason: v1alpha1.FailedCreateReason, Message: p.Message + "; change spec.managed, or the quota, policy or webhook that rejects it"}
 }
 
 func clientSecretProblem(o Observed) problem {

@@ -22,6 +22,10 @@ cases:
     tenantPaused: true
     workload: {stopped: false}
   want: Failed Stalled/Canceled []
+- name: a pod that its StatefulSet cannot delete is reported
+  given: {restore: {status: {phase: Stopping}}, members: [{pod: {exists: true}}], now: "2026-01-01T00:05:00Z"}
+  want: Stopping Stalled/PodStuck []
+  message: run kubectl -n prod-ns describe statefulset etcd
 - name: a pause does not interrupt the seeding
   given: {tenantPaused: true}
   want: Seeding Reconciling/Seeding [CreateSeed]
