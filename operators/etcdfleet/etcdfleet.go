@@ -68,7 +68,7 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 		},
 		&etcdrestore.Reconciler{
 			Client: cached, Direct: apiReader, Recorder: recorder, Clock: clk, Config: agentConfig, Workers: o.Workers,
-			RequireSecretLabel: o.RequireSecretLabel,
+			Images: o.Pods.Images, RequireSecretLabel: o.RequireSecretLabel,
 		},
 		gateways,
 		&etcdmigration.Reconciler{

@@ -15,8 +15,11 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	workloadplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/successor"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // webhookGrace is the age up to which a restore waits for a webhook that is down without being Stalled.
@@ -25,6 +28,12 @@ const webhookGrace = time.Minute
 // observeAdmission makes the writes that follow the lock as dry runs. The members are not stopped unless all would pass.
 func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
 	if !s.needsAdmissionCheck() {
+		return nil
+	}
+	if s.workload == nil {
+		if why := r.whyNoWorkload(s); why != "" {
+			s.SeedRefused = agentpod.Problem{Reason: plan.WorkloadMissingReason, Message: "the members' StatefulSet cannot be created: " + why}
+		}
 		return nil
 	}
 	s.SeedRefused = r.Config.Problem()
@@ -49,7 +58,25 @@ func (s *state) needsAdmissionCheck() bool {
 	spec := s.Restore.Spec
 	// A dry run checks before its own pods count against a quota.
 	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
-	return s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.Restore.DeletionTimestamp == nil && s.workload != nil && needsPod
+	return s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.Restore.DeletionTimestamp == nil && s.Cluster != nil && needsPod
+}
+
+// whyNoWorkload returns why a cluster would get no StatefulSet even with its credentials, or "". Its status does not tell,
+// because it reports first that it waits for the restore.
+func (r *Reconciler) whyNoWorkload(s *state) string {
+	images := r.Images
+	if images.Repository == "" && len(images.Exact) == 0 {
+		images.Repository = "any"
+	}
+	switch c := apimeta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition); {
+	case c != nil && c.Reason == workloadplan.NameConflictReason:
+		return c.Message
+	case s.Cluster.Spec.Managed != nil:
+		return workloadplan.SpecProblem(s.Cluster, images)
+	case s.tenant != nil:
+		return tenantplan.EtcdSpecProblem(s.tenant, images)
+	}
+	return ""
 }
 
 func (r *Reconciler) trySeed(ctx context.Context, s *state) error {

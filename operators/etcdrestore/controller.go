@@ -22,6 +22,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // Config holds the operator's settings for agent pods.
@@ -35,6 +36,8 @@ type Reconciler struct {
 	Clock    clock.PassiveClock
 	Config   Config
 	Workers  int
+	// Images lets a dry run check that a cluster without a StatefulSet has an image. If it is empty, that is assumed.
+	Images tenantplan.Images
 	// RequireSecretLabel gives KMS plugins only Secrets with v1alpha1.TenantReadableLabel.
 	RequireSecretLabel bool
 	// Dial and Locate replace the addresses of members and of agent pods in tests.

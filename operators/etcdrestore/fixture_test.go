@@ -35,6 +35,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup"
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 const fleet, clusterName = "fleet", "prod"
@@ -102,6 +103,7 @@ func (f *fixture) setUpControllers(m ctrl.Manager) {
 	}).SetupWithManager(m), (&etcdrestore.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: recorder, Clock: clock.RealClock{},
 		Config: agents, Locate: f.node.locate, Dial: f.dial, Workers: 4,
+		Images: tenantplan.Images{Exact: map[string]string{"etcd@" + etcdtest.Version(f.t): "etcd"}},
 	}).SetupWithManager(m))
 }
 

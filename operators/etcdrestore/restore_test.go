@@ -125,6 +125,8 @@ func TestBackUpAndRestore(t *testing.T) {
 		f.checkFailingWebhook()
 		f.checkPointInTime(backup)
 		f.checkCancel()
+		must(t, f.Delete(t.Context(), f.statefulSet()))
+		f.checkInvalidSpec(&v1alpha1.TenantCluster{ObjectMeta: meta(fleet, clusterName)}, "etcd")
 	})
 	t.Run("kms", func(t *testing.T) {
 		t.Parallel()
@@ -303,7 +305,7 @@ func (f *fixture) checkRebuild(backup *v1alpha1.EtcdBackup) {
 	f.await(backup, "WaitingForCluster")
 	f.patch(f.cluster(), `{"spec": {"managed": {"extraArgs": [{"name": "quota-backend-bytes", "value": "4096"}]}}}`)
 	f.finish(f.request("small", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}, DryRun: true}), "DoesNotFit")
-	f.patch(f.cluster(), `{"spec": {"managed": {"extraArgs": null}}}`)
+	f.checkInvalidSpec(f.cluster(), "managed")
 	restore := f.request("rebuild", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}})
 	if got := f.secret(fleet, f.names.ClientCASecret()); !bytes.Equal(got.Data["tls.key"], f.etcd.CA.Key) {
 		f.t.Fatal("the client CA is not the old one")

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
-// checkDryRunAdmission fails a dry run if admission would reject a step of the real restore.
+// checkDryRunAdmission fails a dry run if admission or the cluster's spec would block a step of the real restore.
 func (d *decision) checkDryRunAdmission() phase.Outcome {
 	if d.spec.DryRun && d.SeedRefused.Reason != "" && !d.SeedRefused.Transient {
 		return d.fail(d.SeedRefused.Reason, "the restore would be blocked: %s", d.SeedRefused.Message)

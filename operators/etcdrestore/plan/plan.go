@@ -89,7 +89,8 @@ type Observed struct {
 
 	// SourceProblem is a missing EtcdBackup, Secret or volume.
 	SourceProblem agentpod.Problem `json:"sourceProblem"`
-	// SeedRefused is why admission would reject the seed pod, or another write that follows the lock.
+	// SeedRefused is why admission would reject the seed pod, or another write that follows the lock. Without a
+	// StatefulSet, it is why none would be created.
 	SeedRefused agentpod.Problem `json:"seedRefused"`
 	// ExpectedRevision is the least that the prepare pod must find, if it restores the latest revision.
 	ExpectedRevision int64 `json:"expectedRevision"`

@@ -135,6 +135,16 @@ func DesiredEtcd(t *v1alpha1.TenantCluster) (version string, args []string) {
 	return in.Tenant.Spec.Etcd.Version, in.Args(Etcd)
 }
 
+// EtcdSpecProblem returns why a tenant's etcd that is not deployed yet cannot run its spec, or "".
+func EtcdSpecProblem(t *v1alpha1.TenantCluster, images Images) string {
+	c := Config{Images: images}
+	in := renderOf(withEtcdVersion(Observed{Tenant: t}, c), c)
+	if _, err := in.Image(Etcd); err != nil {
+		return err.Error()
+	}
+	return in.SpecFault(Etcd)
+}
+
 // planWorkloads adds the objects and their replicas. It skips components whose spec is invalid, and returns the first fault.
 func planWorkloads(o Observed, in rollout.Input, p *Plan) (invalid tenant.Fault) {
 	p.Objects = []metav1.Object{render.Namespace(o.Tenant, in.Config), expose.APIService(o.Tenant)}

@@ -46,6 +46,12 @@ func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
 	return templateAt(o, c, latestRevision)
 }
 
+// SpecProblem returns why a standalone cluster that has no StatefulSet cannot run its spec, or "".
+func SpecProblem(ec *v1alpha1.EtcdCluster, images tenantplan.Images) string {
+	_, invalid := podTemplate(Observed{Cluster: ec}, Config{Images: images})
+	return invalid.Message
+}
+
 func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, problem) {
 	ec := o.Cluster
 	flags, invalidArgs := args(ec, r)
