@@ -33,6 +33,7 @@ func TestAdmission(t *testing.T) {
 		"pod-level":         podLevelLimitRefuses,
 		"node":              nodeIsTooSmall,
 		"validating":        validatingPolicyRefuses,
+		"identity":          policyOnTheIdentityRefuses,
 		"mutating":          mutatingPolicyCausesNoLoop,
 		"sidecar":           sidecarIsResized,
 		"stuck":             stuckPodIsReplaced,
@@ -194,6 +195,27 @@ policyName: cap, validationActions: [Deny], matchResources: {namespaceSelector: 
 	f.awaitRefusal("768Mi")
 	f.mustRefuseResize("768Mi", "only 512Mi")
 	f.mustRefuseReplacement("768Mi", "ValidatingAdmissionPolicy 'cap'")
+}
+
+// policyOnTheIdentityRefuses matches what the StatefulSet controller adds to the template: the pod's name and its labels.
+func policyOnTheIdentityRefuses(f *fixture) {
+	f.run()
+	f.pod.Labels = map[string]string{appsv1.StatefulSetPodNameLabel: f.pod.Name, appsv1.PodIndexLabel: "0"}
+	f.must(f.c.Update(f.Context(), f.pod))
+	f.apply(`{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: identity}, spec: {
+matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}]},
+variables: [{name: memory, expression: "object.spec.containers[0].resources.limits.memory"}], validations: [
+  {expression: "variables.memory != '600Mi' || !object.metadata.name.endsWith('-0')", message: by name},
+  {expression: "variables.memory != '700Mi' || object.metadata.labels['apps.kubernetes.io/pod-index'] != '0'", message: by index},
+  {expression: "object.metadata.labels['statefulset.kubernetes.io/pod-name'].endsWith('-0')", message: needs the label}]}}`)
+	f.apply(`{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: identity}, spec: {
+policyName: identity, validationActions: [Deny], matchResources: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: identity}}}}}`)
+	f.awaitRefusal("700Mi")
+	f.mustRefuseReplacement("600Mi", "by name")
+	f.mustRefuseReplacement("700Mi", "by index")
+	if deleted, err := Replace(f.Context(), f.c, f.pod, f.replacement("768Mi"), noon); err != nil || !deleted {
+		f.Errorf("a replacement that the policy allows: deleted %v, error %v", deleted, err)
+	}
 }
 
 func mutatingPolicyCausesNoLoop(f *fixture) {

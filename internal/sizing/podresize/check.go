@@ -76,7 +76,7 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	if err != nil {
 		return admissionResult{}, err
 	}
-	result, err := dryRun(ctx, c, pod)
+	result, err := dryRunInPlaceOf(ctx, c, pod, old)
 	if err != nil || result.isFinal() || result.refusal == "" && replicas <= 1 && r.Companion == nil {
 		return result, err
 	}
@@ -99,6 +99,32 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	}
 	result.refusal, err = checkQuotas(ctx, c, d)
 	return result, err
+}
+
+// controllerLabels are those that a workload's controller adds to the labels of its template.
+var controllerLabels = []string{
+	appsv1.StatefulSetPodNameLabel, appsv1.PodIndexLabel, appsv1.ControllerRevisionHashLabelKey, appsv1.DefaultDeploymentUniqueLabelKey,
+}
+
+// dryRunInPlaceOf gives pod the controllerLabels of the first old pod, because a policy may match them. A StatefulSet's pod
+// is also tried under the old name. That takes a request of its own, which at best fails because the name is taken.
+func dryRunInPlaceOf(ctx context.Context, c client.Client, pod *corev1.Pod, old []*corev1.Pod) (admissionResult, error) {
+	if len(old) == 0 {
+		return dryRun(ctx, c, pod)
+	}
+	for _, key := range controllerLabels {
+		if value, exists := old[0].Labels[key]; exists {
+			metav1.SetMetaDataLabel(&pod.ObjectMeta, key, value)
+		}
+	}
+	if name := pod.Labels[appsv1.StatefulSetPodNameLabel]; name != "" {
+		named := pod.DeepCopy()
+		named.Name = name
+		if result, err := dryRun(ctx, c, named); client.IgnoreAlreadyExists(err) != nil || result.isFinal() {
+			return result, err
+		}
+	}
+	return dryRun(ctx, c, pod)
 }
 
 func dryRun(ctx context.Context, c client.Client, pod *corev1.Pod) (admissionResult, error) {
