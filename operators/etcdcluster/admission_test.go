@@ -65,7 +65,7 @@ func testRejectedSuccessor(f *fixture) {
 	allowDeletion := w.rejectDeletion("persistentvolumeclaims", claim)
 	move.Replace = true
 	request(fmt.Sprintf("%q", move.String()))
-	w.awaitRejection("PersistentVolumeClaim data-a-1 could not be deleted", member, pod)
+	w.awaitRejection("deleting PersistentVolumeClaim data-a-1 would be rejected", member, pod)
 	request("null")
 	f.awaitRest("the end of the move", hasMembers("3/3"))
 	allowDeletion()
@@ -74,12 +74,12 @@ func testRejectedSuccessor(f *fixture) {
 	w.awaitRejection("a new pod would be rejected", member, pod)
 	allowDeletion = w.rejectDeletion("pods", &corev1.Pod{ObjectMeta: w.meta(member.Name)})
 	allowPods()
-	w.awaitRejection("DryRun for a-1: pod a-1 could not be deleted", member, pod)
+	w.awaitRejection("DryRun for a-1: deleting pod a-1 would be rejected", member, pod)
 	allowUpdates := testenv.Reject(f.t, f.client, f.key.Namespace, "UPDATE", "persistentvolumeclaims", func(ctx context.Context) error {
 		return f.client.Patch(ctx, claim, client.RawPatch(types.MergePatchType, []byte(`{}`)), client.DryRunAll)
 	})
 	allowDeletion()
-	w.awaitRejection("PersistentVolumeClaim data-a-1 could not be updated", member, pod)
+	w.awaitRejection("updating PersistentVolumeClaim data-a-1 would be rejected", member, pod)
 	quota := w.limitClaims(2)
 	allowUpdates()
 	w.awaitRejection("a new PersistentVolumeClaim would be rejected", member, pod)

@@ -22,7 +22,7 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// webhookGrace is the age up to which a restore waits for a webhook that is down without being Stalled.
+// webhookGrace is the age up to which a restore waits for a webhook that is down without being Stalled. A dry run then fails.
 const webhookGrace = time.Minute
 
 // observeAdmission makes the writes that follow the lock as dry runs. The members are not stopped unless all would pass.
@@ -43,7 +43,7 @@ func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
 	for _, try := range []func(context.Context, *state) error{r.trySeed, r.tryStop, r.tryRestart} {
 		switch err := try(ctx, s); {
 		case err == nil:
-		case successor.IsWebhookDown(err) && s.Restore.Spec.DryRun, !successor.IsRejection(err): // It says nothing about the restore.
+		case !successor.IsRejection(err): // It says nothing about the restore.
 			return err
 		default:
 			s.SeedRefused = agentpod.Refused(err.Error())
@@ -109,7 +109,7 @@ func (r *Reconciler) fitsWithoutMembers(ctx context.Context, s *state, seed *cor
 func (r *Reconciler) tryStop(ctx context.Context, s *state) error {
 	stop := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":0}}`))
 	if err := r.Client.Patch(ctx, s.workload.DeepCopy(), stop, client.DryRunAll); err != nil {
-		return fmt.Errorf("StatefulSet %s could not be scaled to zero: %w", s.workload.Name, err)
+		return fmt.Errorf("scaling StatefulSet %s to zero would be rejected: %w", s.workload.Name, err)
 	}
 	checker, claims := r.checker(s), 0
 	for i := range int32(len(s.claims)) {

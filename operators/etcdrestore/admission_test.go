@@ -105,7 +105,12 @@ func (f *fixture) checkFailingWebhook() {
 		return f.Delete(ctx, claim(f.names.Namespace, f.names.ClaimName(1)), client.DryRunAll)
 	})
 	f.checkStopsNothing("no-webhook", v1alpha1.EtcdRestoreSpec{Empty: true}, testenv.FailingWebhook)
+	dryRun := f.request("webhook-down", v1alpha1.EtcdRestoreSpec{Empty: true, DryRun: true})
+	f.until(dryRun, func(ready metav1.Condition) bool {
+		return ready.Reason == v1alpha1.FailedCreateReason && strings.Contains(ready.Message, testenv.FailingWebhook)
+	})
 	remove()
+	f.finish(dryRun, "DryRunSucceeded") // A short outage does not fail it.
 }
 
 // checkInvalidSpec expects a dry run to fail if a cluster that has no StatefulSet would not get one for its spec.

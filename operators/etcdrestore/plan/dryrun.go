@@ -11,10 +11,13 @@ import (
 
 // checkDryRunAdmission fails a dry run if admission or the cluster's spec would block a step of the real restore.
 func (d *decision) checkDryRunAdmission() phase.Outcome {
-	if d.spec.DryRun && d.SeedRefused.Reason != "" && !d.SeedRefused.Transient {
-		return d.fail(d.SeedRefused.Reason, "the restore would be blocked: %s", d.SeedRefused.Message)
+	switch {
+	case !d.spec.DryRun || d.SeedRefused.Reason == "":
+		return phase.Proceed()
+	case d.SeedRefused.Transient:
+		return agentpod.Block(d.SeedRefused)
 	}
-	return phase.Proceed()
+	return d.fail(d.SeedRefused.Reason, "the restore would be blocked: %s", d.SeedRefused.Message)
 }
 
 // trySurvivor recovers a copy of the survivor's data, in a pod beside the member.

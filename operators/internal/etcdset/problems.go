@@ -131,8 +131,11 @@ func (w Workload) failedStart() Problem {
 	if len(failed) == 0 || w.hasServed() && 2*len(failed) < int(w.voters()) {
 		return Problem{}
 	}
-	return Problem{StartFailedReason, fmt.Sprintf(
-		"pod %s does not start: %s; check %s and the pod's events", failed[0].Name, failed[0].Problem, w.Spec.Field)}
+	remedy := "check " + w.Spec.Field + " and the pod's events"
+	if failed[0].Pinned {
+		remedy = "it does not have the current settings yet: " + failed[0].whyPinned()
+	}
+	return Problem{StartFailedReason, fmt.Sprintf("pod %s does not start: %s; %s", failed[0].Name, failed[0].Problem, remedy)}
 }
 
 func (w Workload) unreadyPods() string {

@@ -83,7 +83,7 @@ func (c Checker) AnnotateClaim(ctx context.Context, ordinal int32) error {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: c.meta(c.Names.ClaimName(ordinal))}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"{}"}}}`, etcdset.LockAnnotation)
 	err := c.Client.Patch(ctx, claim, client.RawPatch(types.MergePatchType, patch), client.DryRunAll)
-	return describe(client.IgnoreNotFound(err), "PersistentVolumeClaim %s could not be updated", claim.Name)
+	return describe(client.IgnoreNotFound(err), "updating PersistentVolumeClaim %s would be rejected", claim.Name)
 }
 
 // DeleteClaim tries to delete a member's claim, unless that has been done.
@@ -93,14 +93,14 @@ func (c Checker) DeleteClaim(ctx context.Context, ordinal int32) error {
 		return err
 	}
 	err = c.Client.Delete(ctx, claim, client.DryRunAll)
-	return describe(client.IgnoreNotFound(err), "PersistentVolumeClaim %s could not be deleted", claim.Name)
+	return describe(client.IgnoreNotFound(err), "deleting PersistentVolumeClaim %s would be rejected", claim.Name)
 }
 
 // DeletePod tries to delete a member's pod.
 func (c Checker) DeletePod(ctx context.Context, ordinal int32) error {
 	name := c.Names.PodName(ordinal)
 	err := c.Client.Delete(ctx, &corev1.Pod{ObjectMeta: c.meta(name)}, client.DryRunAll)
-	return describe(client.IgnoreNotFound(err), "pod %s could not be deleted", name)
+	return describe(client.IgnoreNotFound(err), "deleting pod %s would be rejected", name)
 }
 
 // RecreatePod tries to create the pod that takes the place of a member's current one.

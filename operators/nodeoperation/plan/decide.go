@@ -187,7 +187,7 @@ func (r *run) isReviewed() bool {
 
 // cancel waits until the operation's cordons and annotations are gone. addChanges removes them, as none is requested.
 func (r *run) cancel() phase.Result {
-	r.Status.Moves = nil
+	r.Status.Moves, r.Status.BlockedPods = nil, 0
 	if left := stillAnnotatedBy(r.name(), r.Snapshot); left != nil || r.Operation.Status.Phase == v1alpha1.NodeOperationDraining {
 		message := r.withError("uncordoning the nodes, and withdrawing requests to move pods", left)
 		return phase.Wait(v1alpha1.NodeOperationCancelling, message).Result(v1alpha1.NodeOperationCancelling)

@@ -7,11 +7,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // originalPod returns the pod that is being moved, not its replacement. It returns nil once that pod is gone.
@@ -118,8 +120,7 @@ func (r *run) advanceMember(m v1alpha1.ActiveMove) string {
 			Replace: m.Strategy != v1alpha1.MoveMemberStrategy, Grow: m.Strategy == v1alpha1.GrowAndMoveStrategy,
 		}.String())
 	}
-	c := cmp.Or(apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition),
-		apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.ReconcilingCondition))
+	c := cmp.Or(stalledCondition(ec), apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.ReconcilingCondition))
 	if c == nil {
 		return r.withError("waiting for EtcdCluster "+m.EtcdCluster, ec)
 	}
@@ -130,11 +131,21 @@ func (r *run) advanceMember(m v1alpha1.ActiveMove) string {
 func (r *run) whyStalled(m v1alpha1.ActiveMove) string {
 	const stalledGrace = 2 * time.Minute
 	if ec := r.planner.EtcdCluster(m.EtcdCluster); ec != nil && r.Now.Sub(m.Time.Time) >= stalledGrace {
-		if c := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition); c != nil {
-			return "EtcdCluster " + m.EtcdCluster + " is stalled: " + c.Message
+		if c := stalledCondition(ec); c != nil {
+			return "EtcdCluster " + m.EtcdCluster + " reports " + c.Reason + ": " + c.Message
 		}
 	}
 	return ""
+}
+
+// stalledCondition returns why a cluster needs a user, or nil. A fault of a tenant's etcd pods stalls only the tenant.
+func stalledCondition(ec *v1alpha1.EtcdCluster) *metav1.Condition {
+	progressing := []string{etcdset.UpToDateReason, etcdset.ProgressingReason, etcdset.RollingOutReason, etcdset.ActFailedReason}
+	workload := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
+	if workload != nil && slices.Contains(progressing, workload.Reason) {
+		workload = nil
+	}
+	return cmp.Or(apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition), workload)
 }
 
 func (r *run) advancePod(m v1alpha1.ActiveMove) string {

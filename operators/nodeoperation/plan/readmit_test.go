@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
@@ -98,8 +99,11 @@ func TestAMoveWhoseClusterIsStalledStallsTheDrain(t *testing.T) {
 	}
 	pods[0].Spec.NodeName, pods[0].Status = "b2", corev1.PodStatus{} // Its replacement does not start.
 	want("Draining/EtcdUnavailable", 0)
-	ec.Status.Conditions = serving
-	want("Draining/Draining", 0)
+	for reason, state := range map[string]string{v1alpha1.FailedCreateReason: "EtcdUnavailable", "RollingOut": "Draining"} {
+		// The pods of a tenant's etcd stall only the tenant.
+		ec.Status.Conditions = append(serving, conditions.IsNot(v1alpha1.WorkloadReadyCondition, reason, ""))
+		want("Draining/"+state, 0)
+	}
 }
 
 func TestAnOnlyMemberMayNotRestartWhileAnotherToolDrainsItsNode(t *testing.T) {

@@ -3,6 +3,7 @@ package plan
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
@@ -67,6 +68,18 @@ func TestAStuckMemberIsKeptWhileItIsPinned(t *testing.T) {
 	pod.Pinned = true
 	if got := Decide(o, config).Restart; got.Restart != "" || !strings.Contains(got.Wait, "uncordon") {
 		t.Errorf("got %+v, want the pinned member to stay", got)
+	}
+}
+
+func TestACorrectedSpecReportsTheCordonThatItWaitsFor(t *testing.T) {
+	o := running("v3.6.14")
+	o.Cluster.Spec.Managed.Members, o.Cluster.Status.Replicas, o.Pods = 1, new(int32(1)), o.Pods[:1]
+	deploy(&o)
+	pod := &o.Pods[0]
+	pod.Ready, pod.Running, pod.Failing, pod.Since, pod.Problem = false, false, true, o.Now.Add(-time.Hour), "invalid value"
+	pod.Hash, pod.Pinned = "old", true
+	if got := Decide(o, config).Condition.Message; !strings.Contains(got, "invalid value") || !strings.Contains(got, "uncordon") {
+		t.Errorf("got %q, want the crash and the cordon", got)
 	}
 }
 
