@@ -101,28 +101,19 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	return result, err
 }
 
-// controllerLabels are those that a workload's controller adds to the labels of its template.
-var controllerLabels = []string{
-	appsv1.StatefulSetPodNameLabel, appsv1.PodIndexLabel, appsv1.ControllerRevisionHashLabelKey, appsv1.DefaultDeploymentUniqueLabelKey,
-}
-
-// dryRunInPlaceOf gives pod the controllerLabels of the first old pod, because a policy may match them. A StatefulSet's pod
-// is also tried under the old name. That takes a request of its own, which at best fails because the name is taken.
+// dryRunInPlaceOf gives a StatefulSet's pod the labels that the controller has added to the first old pod, and also tries
+// its name, because a policy may match those. The name takes a request of its own, which at best fails because it is taken.
 func dryRunInPlaceOf(ctx context.Context, c client.Client, pod *corev1.Pod, old []*corev1.Pod) (admissionResult, error) {
-	if len(old) == 0 {
+	if len(old) == 0 || old[0].Labels[appsv1.StatefulSetPodNameLabel] == "" {
 		return dryRun(ctx, c, pod)
 	}
-	for _, key := range controllerLabels {
-		if value, exists := old[0].Labels[key]; exists {
-			metav1.SetMetaDataLabel(&pod.ObjectMeta, key, value)
-		}
+	for _, key := range []string{appsv1.StatefulSetPodNameLabel, appsv1.PodIndexLabel, appsv1.ControllerRevisionHashLabelKey} {
+		metav1.SetMetaDataLabel(&pod.ObjectMeta, key, old[0].Labels[key])
 	}
-	if name := pod.Labels[appsv1.StatefulSetPodNameLabel]; name != "" {
-		named := pod.DeepCopy()
-		named.Name = name
-		if result, err := dryRun(ctx, c, named); client.IgnoreAlreadyExists(err) != nil || result.isFinal() {
-			return result, err
-		}
+	named := pod.DeepCopy()
+	named.Name = old[0].Name
+	if result, err := dryRun(ctx, c, named); client.IgnoreAlreadyExists(err) != nil || result.isFinal() {
+		return result, err
 	}
 	return dryRun(ctx, c, pod)
 }
