@@ -121,9 +121,10 @@ func (f *fixture) checkInvalidSpec(owner client.Object, field string) {
 			f.t.Errorf("the dry run %s reports %q, want %q", name, got, message)
 		}
 	}
-	dryRun("bad-flag", `{"extraArgs": [{"name": "max-txn-op", "value": "1"}]}`, "WorkloadMissing", "has no flag --max-txn-op")
+	version := fmt.Sprintf(`"version": %q`, etcdtest.Version(f.t)) // No other has an image.
+	dryRun("bad-flag", `{`+version+`, "extraArgs": [{"name": "max-txn-op", "value": "1"}]}`, "WorkloadMissing", "has no flag --max-txn-op")
 	dryRun("no-image", `{"extraArgs": null, "version": "v3.7.99"}`, "WorkloadMissing", "no image is configured for etcd v3.7.99")
-	dryRun("valid", fmt.Sprintf(`{"version": %q}`, etcdtest.Version(f.t)), "DryRunSucceeded", "")
+	dryRun("valid", `{`+version+`}`, "DryRunSucceeded", "")
 }
 
 // checkStopsNothing expects a confirmed restore to report a rejection before it locks the cluster, and then deletes it.
