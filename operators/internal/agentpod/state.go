@@ -169,8 +169,11 @@ func startProblem(pod *corev1.Pod, status corev1.ContainerStatus, age time.Durat
 // Refused describes an object that admission has rejected.
 func Refused(cause string) Problem {
 	remedy := "change the quota, policy or webhook that rejects it"
-	if strings.Contains(cause, "security context constraint") {
+	switch {
+	case strings.Contains(cause, "security context constraint"):
 		remedy = "on OpenShift, install the chart with pods.fixedUserIDs=false"
+	case strings.Contains(cause, "no PriorityClass with name"), strings.Contains(cause, "pod rejected: RuntimeClass"):
+		remedy = "create that class, or correct its name in the placement"
 	}
 	return Problem{Reason: v1alpha1.FailedCreateReason, Message: Truncate(cause) + "; " + remedy}
 }
