@@ -80,4 +80,31 @@ func TestClusterAPIContract(t *testing.T) {
 	f.wantPaused(false)
 	f.tc.Annotations = map[string]string{clusterapi.PausedAnnotation: ""}
 	f.wantPaused(true)
+	f.checkWaitingRestore()
+}
+
+// checkWaitingRestore covers a tenant that is paused while it waits for its first data.
+func (f *clusterAPIFixture) checkWaitingRestore() {
+	f.tc.Status.Namespace = "tenant-cp"
+	f.must(f.r.Client.Status().Update(f.Context(), f.tc))
+	ec := &v1alpha1.EtcdCluster{
+		ObjectMeta: metav1.ObjectMeta{Namespace: f.tc.Namespace, Name: f.tc.Name},
+		Spec:       v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
+	}
+	f.must(f.r.Client.Create(f.Context(), ec))
+	waiting := metav1.Condition{
+		Type: v1alpha1.RestoreInProgressCondition, Status: metav1.ConditionTrue, Reason: "Pending", LastTransitionTime: metav1.Now(),
+	}
+	others := len(f.tc.Status.Conditions)
+	for _, restores := range [][]metav1.Condition{{waiting}, nil} {
+		ec.Status.Conditions = restores
+		f.must(f.r.Client.Status().Update(f.Context(), ec))
+		_, err := f.r.monitorPaused(f.Context(), f.tc)
+		f.must(err)
+		f.must(f.r.Client.Get(f.Context(), client.ObjectKeyFromObject(f.tc), f.tc))
+		all := f.tc.Status.Conditions
+		if apimeta.IsStatusConditionTrue(all, waiting.Type) != (restores != nil) || len(all) != others+len(restores) {
+			f.Errorf("the tenant has the conditions %v, and its EtcdCluster %v", all, restores)
+		}
+	}
 }

@@ -44,23 +44,26 @@ func (r *Reconciler) updatePaused(ctx context.Context, tc *v1alpha1.TenantCluste
 // monitorPaused updates a paused tenant's health and metrics, so that an outage still raises its alert.
 func (r *Reconciler) monitorPaused(ctx context.Context, tc *v1alpha1.TenantCluster) (reconcile.Result, error) {
 	poll := reconcile.Result{RequeueAfter: pausedPollPeriod}
-	if !tc.Status.Initialization.ControlPlaneInitialized {
+	if tc.Status.Namespace == "" {
 		return poll, nil
 	}
 	found, err := namespaces.Locate(ctx, r.meta(), tc)
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
+	hasServed := tc.Status.Initialization.ControlPlaneInitialized // Otherwise it has no health, but may wait for a restore.
 	report := func(ctx context.Context, o *observation) (reconcile.Result, error) {
 		before := tc.DeepCopy()
 		tc.Status = plan.PausedStatus(o.Observed, found.Location, r.Config)
-		telemetry.RecordMetrics(tc, o.Function, o.EtcdCluster)
+		if hasServed {
+			telemetry.RecordMetrics(tc, o.Function, o.EtcdCluster)
+		}
 		return poll, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
 	}
 	obs := plan.Observed{
 		Now: r.Clock.Now(), Tenant: tc, NamespaceMissing: found.Missing, OtherNamespaces: found.Others, EtcdCluster: found.EtcdCluster,
 	}
-	if found.Stalled() {
+	if found.Stalled() || !hasServed {
 		return report(ctx, &observation{Observed: obs})
 	}
 	return r.observeThen(ctx, obs, report)

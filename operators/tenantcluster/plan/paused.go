@@ -22,7 +22,8 @@ var healthConditions = append([]string{
 func PausedStatus(o Observed, l Location, c Config) v1alpha1.TenantClusterStatus {
 	s := *o.Tenant.Status.DeepCopy()
 	datastore.ReportRestore(upgradeOf(o, c).Etcds, &s)
-	if reasonOf(s.Conditions, v1alpha1.ReadyCondition) == "Deleting" || s.Hibernation != nil && s.Hibernation.Phase != v1alpha1.PhaseWaking {
+	stopping := s.Hibernation != nil && s.Hibernation.Phase != v1alpha1.PhaseWaking
+	if !s.Initialization.ControlPlaneInitialized || stopping || reasonOf(s.Conditions, v1alpha1.ReadyCondition) == "Deleting" {
 		return s // Its pods are not meant to serve.
 	}
 	t := o.Tenant.DeepCopy() // None of these requests has begun.
