@@ -36,6 +36,7 @@ func TestController(t *testing.T) {
 		"members": testMembers, "tenant": testTenant, "imported": testImported, "volumes": testVolumes,
 		"inconsistency": testInconsistency, "late": testLateMember, "absent": testAbsentMember, "unlabeled": testUnlabeledClaim,
 		"rejected": testRejectedStatus, "successor": testRejectedSuccessor, "locked": testLockedButServing,
+		"edited": testOutageUnderEdits, "edited-repair": testRepairUnderEdits,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

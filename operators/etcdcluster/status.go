@@ -76,7 +76,7 @@ func (s *session) checkCurrent(ctx context.Context) error {
 	if err := s.Direct.Get(ctx, client.ObjectKeyFromObject(s.cluster), current); err != nil {
 		return err
 	}
-	if current.ResourceVersion != s.cluster.ResourceVersion {
+	if !status.SameInputs(s.cluster, current) {
 		return apierrors.NewConflict(schema.GroupResource{Resource: "etcdclusters"}, current.Name, errors.New("the cache is stale"))
 	}
 	return nil

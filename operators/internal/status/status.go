@@ -21,12 +21,22 @@ import (
 const fieldManager = "master-operator"
 
 // Write stores the status of after, unless it equals before, and reports whether it did. It fails with a conflict if
-// the object has changed since before was read, so a decision from a stale cache is neither stored nor announced twice.
+// the object has changed since before was read (see SameInputs), so a decision from a stale cache is neither stored nor
+// announced twice.
 func Write(ctx context.Context, c client.Client, before, after client.Object) (bool, error) {
 	if equality.Semantic.DeepEqual(before, after) {
 		return false, nil
 	}
-	if err := c.Status().Update(ctx, after, client.FieldOwner(fieldManager)); err != nil {
+	err := c.Status().Update(ctx, after, client.FieldOwner(fieldManager))
+	if apierrors.IsConflict(err) {
+		current := before.DeepCopyObject().(client.Object)
+		if c.Get(ctx, client.ObjectKeyFromObject(before), current) == nil &&
+			current.GetResourceVersion() != before.GetResourceVersion() && SameInputs(before, current) {
+			after.SetResourceVersion(current.GetResourceVersion())
+			err = c.Status().Update(ctx, after, client.FieldOwner(fieldManager))
+		}
+	}
+	if err != nil {
 		return false, fmt.Errorf("writing the status of %s: %w", after.GetName(), err)
 	}
 	return true, nil
