@@ -44,6 +44,8 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 		plan.DeleteSeed:         func() error { return agentrun.DeletePod(ctx, r.Client, s.seedPod, false) },
 		plan.CreateKMSCheck:     func() error { return r.createKMSCheck(ctx, s) },
 		plan.DeleteKMSCheck:     func() error { return agentrun.DeletePod(ctx, r.Client, s.kmsCheckPod, false) },
+		plan.CreatePreflight:    func() error { return r.createPreflight(ctx, s) },
+		plan.DeletePreflight:    func() error { return agentrun.DeletePod(ctx, r.Client, s.preflightPod, false) },
 		plan.RecordKMSPlugins:   func() error { return r.recordKMSPlugins(ctx, s) },
 		plan.DeleteSecrets:      func() error { return r.deleteSecrets(ctx, s) },
 		plan.RestoreCredentials: func() error { return r.restoreCredentials(ctx, s, s.Cluster.TenantName()) },
@@ -132,7 +134,7 @@ func (r *Reconciler) createClaim(ctx context.Context, s *state, ordinal int32) e
 }
 
 func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
-	if s.Restore.Spec.Backup == nil && s.Restore.Spec.Agent == nil {
+	if spec := s.Restore.Spec; spec.Backup == nil && spec.Agent == nil && !spec.DryRun {
 		return nil
 	}
 	secrets, _ := s.pullSecrets()

@@ -1,6 +1,7 @@
 package etcdrestore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -15,11 +16,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
-	workloadplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
-	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/successor"
-	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // webhookGrace is the age up to which a restore waits for a webhook that is down without being Stalled. A dry run then fails.
@@ -27,13 +25,9 @@ const webhookGrace = time.Minute
 
 // observeAdmission makes the writes that follow the lock as dry runs. The members are not stopped unless all would pass.
 func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
-	if !s.needsAdmissionCheck() {
-		return nil
-	}
-	if s.workload == nil {
-		if why := r.whyNoWorkload(s); why != "" {
-			s.SeedRefused = agentpod.Problem{Reason: plan.WorkloadMissingReason, Message: "the members' StatefulSet cannot be created: " + why}
-		}
+	// A dry run checks before its own pods count against a quota.
+	hasPods := s.Restore.Spec.DryRun && cmp.Or(s.seedPod, s.preparePod, s.preflightPod) != nil
+	if s.workload == nil || hasPods || !s.isVerifyingData() {
 		return nil
 	}
 	s.SeedRefused = r.Config.Problem()
@@ -54,29 +48,11 @@ func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
 	return nil
 }
 
-func (s *state) needsAdmissionCheck() bool {
-	spec := s.Restore.Spec
-	// A dry run checks before its own pods count against a quota.
-	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
-	return s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.Restore.DeletionTimestamp == nil && s.Cluster != nil && needsPod
-}
-
-// whyNoWorkload returns why a cluster would get no StatefulSet even with its credentials, or "". Its status does not tell,
-// because it reports first that it waits for the restore.
-func (r *Reconciler) whyNoWorkload(s *state) string {
-	images := r.Images
-	if images.Repository == "" && len(images.Exact) == 0 {
-		images.Repository = "any"
-	}
-	switch c := apimeta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition); {
-	case c != nil && c.Reason == workloadplan.NameConflictReason:
-		return c.Message
-	case s.Cluster.Spec.Managed != nil:
-		return workloadplan.SpecProblem(s.Cluster, images)
-	case s.tenant != nil:
-		return tenantplan.EtcdSpecProblem(s.tenant, images)
-	}
-	return ""
+// isVerifyingData reports whether a request for more than credentials, or its dry run, is in its first phase.
+func (s *state) isVerifyingData() bool {
+	from := s.Restore.Spec.Backup
+	return s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.Restore.DeletionTimestamp == nil && s.Cluster != nil &&
+		(from == nil || !from.CredentialsOnly)
 }
 
 func (r *Reconciler) trySeed(ctx context.Context, s *state) error {

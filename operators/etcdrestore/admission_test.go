@@ -113,20 +113,6 @@ func (f *fixture) checkFailingWebhook() {
 	f.finish(dryRun, "DryRunSucceeded") // A short outage does not fail it.
 }
 
-// checkInvalidSpec expects a dry run to fail if a cluster that has no StatefulSet would not get one for its spec.
-func (f *fixture) checkInvalidSpec(owner client.Object, field string) {
-	dryRun := func(name, etcd, reason, message string) {
-		f.patch(owner, fmt.Sprintf(`{"spec": {%q: %s}}`, field, etcd))
-		if got := f.finish(f.request(name, v1alpha1.EtcdRestoreSpec{Empty: true, DryRun: true}), reason); !strings.Contains(got, message) {
-			f.t.Errorf("the dry run %s reports %q, want %q", name, got, message)
-		}
-	}
-	version := fmt.Sprintf(`"version": %q`, etcdtest.Version(f.t)) // No other has an image.
-	dryRun("bad-flag", `{`+version+`, "extraArgs": [{"name": "max-txn-op", "value": "1"}]}`, "WorkloadMissing", "has no flag --max-txn-op")
-	dryRun("no-image", `{"extraArgs": null, "version": "v3.7.99"}`, "WorkloadMissing", "no image is configured for etcd v3.7.99")
-	dryRun("valid", `{`+version+`}`, "DryRunSucceeded", "")
-}
-
 // checkStopsNothing expects a confirmed restore to report a rejection before it locks the cluster, and then deletes it.
 func (f *fixture) checkStopsNothing(name string, spec v1alpha1.EtcdRestoreSpec, cause string) {
 	spec.ReplaceClusterID = f.cluster().Status.Identity.ClusterID

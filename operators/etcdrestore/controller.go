@@ -36,7 +36,7 @@ type Reconciler struct {
 	Clock    clock.PassiveClock
 	Config   Config
 	Workers  int
-	// Images lets a dry run check that a cluster without a StatefulSet has an image. If it is empty, that is assumed.
+	// Images lets a dry run try the image of a cluster without a StatefulSet. If it is empty, the image is assumed to work.
 	Images tenantplan.Images
 	// RequireSecretLabel gives KMS plugins only Secrets with v1alpha1.TenantReadableLabel.
 	RequireSecretLabel bool

@@ -26,7 +26,7 @@ import (
 
 const (
 	kmsCheckRole = "kms-check"
-	// inputAnnotation on a check pod is a digest of its plugins, their files and the samples.
+	// inputAnnotation on a check pod or a preflight pod is a digest of what it tries.
 	inputAnnotation = "metapilot.io/input-digest"
 )
 

@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
@@ -65,7 +66,7 @@ func (n *node) locate(pod *corev1.Pod) string {
 func (n *node) sync(ctx context.Context) error {
 	var deployments appsv1.DeploymentList
 	var pods corev1.PodList
-	agents := client.MatchingLabels{agentrun.NameLabel: agentrun.Name}
+	agents := client.HasLabels{agentrun.RoleLabel}
 	if err := errors.Join(n.client.List(ctx, &deployments, agents), n.client.List(ctx, &pods, agents)); err != nil {
 		return err
 	}
@@ -109,6 +110,8 @@ func (n *node) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	case pod.Spec.NodeSelector["pool"] == "typo":
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse}}
 		return n.client.Status().Update(ctx, pod)
+	case pod.Spec.Containers[0].Name == etcdnames.Container:
+		return n.runPreflight(ctx, pod)
 	case p == nil:
 		return n.start(ctx, pod)
 	case pod.Status.Phase == corev1.PodPending:
@@ -124,6 +127,30 @@ func (n *node) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	}
 	pod.Status.PodIP = "127.0.0.1"
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: pod.Spec.Containers[0].Name, State: state}}
+	return n.client.Status().Update(ctx, pod)
+}
+
+// runPreflight runs the real etcd, which only parses its flags. A failure is reported as after its first restart.
+func (n *node) runPreflight(ctx context.Context, pod *corev1.Pod) error {
+	if len(pod.Status.ContainerStatuses) > 0 {
+		return nil
+	}
+	etcd := pod.Spec.Containers[0]
+	args := n.translate(etcd, nil, "$(POD_NAME)", pod.Name)
+	cmd := exec.CommandContext(ctx, etcdtest.Etcd(n.t, etcdtest.Version(n.t)), args...)
+	for _, variable := range etcd.Env {
+		cmd.Env = append(cmd.Env, variable.Name+"="+variable.Value)
+	}
+	status := corev1.ContainerStatus{Name: etcd.Name}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		status.RestartCount, status.State.Waiting = 1, &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
+		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
+			Reason: "Error", ExitCode: int32(cmd.ProcessState.ExitCode()), Message: string(out[max(0, len(out)-2048):]),
+		}
+	} else {
+		pod.Status.Phase = corev1.PodSucceeded
+	}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{status}
 	return n.client.Status().Update(ctx, pod)
 }
 

@@ -55,13 +55,16 @@ type state struct {
 	// newKMSCheck and newKMSFiles are the check pod and its Secret as they would be created.
 	kmsCheckPod, newKMSCheck *corev1.Pod
 	newKMSFiles              *corev1.Secret
+	// newPreflight is nil unless the dry run needs that pod.
+	preflightPod, newPreflight *corev1.Pod
 }
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	return s, agentrun.Observe(ctx, s,
 		r.observeCluster, r.observeTenant, r.observeServedTenant, r.observeOthers, r.observeOperations, r.observeWorkload,
-		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck)
+		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observePreflight, r.observeAdmission,
+		r.observeKMSCheck)
 }
 
 func (s *state) key(name string) client.ObjectKey {
@@ -256,8 +259,11 @@ func foundDamage(status corev1.ContainerStatus) bool {
 // observeSource finds the storage of the backup, and checks what the prepare pod needs.
 func (r *Reconciler) observeSource(ctx context.Context, s *state) (err error) {
 	from := s.Restore.Spec.Backup
+	if from == nil && s.Restore.Spec.DryRun { // Its preflight pod needs the pull secrets.
+		s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, s.Restore.Namespace, s.storage)
+	}
 	if from == nil {
-		return nil
+		return err
 	}
 	if from.Storage != nil {
 		s.storage = *from.Storage

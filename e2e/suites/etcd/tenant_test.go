@@ -106,8 +106,14 @@ func TestTenantIsRebuiltFromItsLastBackup(t *testing.T) {
 		t.Fatalf("left after the deletion: %s", left)
 	}
 
-	s.Apply(tenantManifest(tc, "initialData: Restore\n  controlPlaneEndpoint: "+endpoint))
-	e.startRestore("rebuild", fmt.Sprintf("backup: {storage: %s}", storage))
+	rebuilt, from := "initialData: Restore\n  controlPlaneEndpoint: "+endpoint, fmt.Sprintf("backup: {storage: %s}", storage)
+	s.Apply(tenantManifest(tc, rebuilt+"\n  etcd: {extraArgs: [{name: max-txn-ops, value: many}]}"))
+	e.startRestore("typo", from+"\n  dryRun: true")
+	mustContain(t, "the dry run", awaitStalled(s, "etcdrestore/typo", "PreflightFailed"), `invalid value "many" for flag -max-txn-ops`)
+	s.Apply(tenantManifest(tc, rebuilt))
+	e.startRestore("dry-run", from+"\n  dryRun: true")
+	awaitCondition(s, "etcdrestore/dry-run", v1alpha1.ReadyCondition, metav1.ConditionTrue, "DryRunSucceeded")
+	e.startRestore("rebuild", from)
 	e.awaitRestored("rebuild")
 	tc.AwaitReady()
 	tc.AwaitMarker("last")

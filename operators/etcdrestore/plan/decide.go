@@ -97,6 +97,9 @@ func (d *decision) cleanUp() {
 	if d.KMSCheck.Exists {
 		d.do(DeleteKMSCheck)
 	}
+	if d.Preflight.Exists {
+		d.do(DeletePreflight)
+	}
 	d.do(DeleteSecrets)
 	if !d.status.KeepLock && d.holdOrRegainLock() {
 		d.do(Unlock)
@@ -181,6 +184,25 @@ func (d *decision) fail(reason, format string, args ...any) phase.Outcome {
 			"create a new EtcdRestore"
 	}
 	return phase.Fail(reason, message)
+}
+
+// runCheck proceeds once a pod that changes nothing has succeeded.
+func (d *decision) runCheck(task Task, create, remove Verb, progress string) phase.Outcome {
+	switch {
+	case task.Stale:
+		d.do(remove)
+	case task.Result != nil:
+		return phase.Proceed()
+	case task.Refusal.Reason != "":
+		return d.fail(task.Refusal.Reason, "%s. The cluster was not changed", task.Refusal.Message)
+	case task.Finished:
+		return d.replaceFinished(task, remove)
+	case task.Problem.Reason != "":
+		return agentpod.Block(task.Problem)
+	case !task.Exists:
+		d.do(create)
+	}
+	return d.wait("%s", progress)
 }
 
 // replaceFinished handles a pod that has stopped without a result. One that was killed is replaced at once.

@@ -9,6 +9,22 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
+// Preflight is the pod in which a dry run tries the image, flags and placement of members that have not run yet. A real
+// restore needs none: no client is served yet, and the members start with the data once their spec is corrected.
+type Preflight struct {
+	Task   `json:",inline"`
+	Needed bool `json:"needed"`
+	// TenantImage is not tried, because the tenant's author chose it, and the tenant has no namespace to confine it yet.
+	TenantImage string `json:"tenantImage"`
+}
+
+func (d *decision) checkPreflight() phase.Outcome {
+	if !d.Preflight.Needed {
+		return phase.Proceed()
+	}
+	return d.runCheck(d.Preflight.Task, CreatePreflight, DeletePreflight, "trying the members' image, flags and placement in a preflight pod")
+}
+
 // checkDryRunAdmission fails a dry run if admission or the cluster's spec would block a step of the real restore.
 func (d *decision) checkDryRunAdmission() phase.Outcome {
 	switch {
@@ -90,6 +106,10 @@ func (d *decision) reportDryRun() phase.Outcome {
 	}
 	if d.spec.Backup != nil {
 		report += d.credentialsReport()
+	}
+	if image := d.Preflight.TenantImage; image != "" {
+		report += "; the tenant's own image " + image + " was not tried, because it runs only in the tenant's namespace: " +
+			"to try it, restore with credentialsOnly and repeat the dry run"
 	}
 	return phase.Succeed(DryRunSucceededReason, "dry run: "+report+d.blockerReport())
 }

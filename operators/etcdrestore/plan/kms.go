@@ -25,7 +25,7 @@ func (d *decision) checkKMS() phase.Outcome {
 	case invalid.Reason != "":
 		return agentpod.Block(invalid)
 	case d.Workload.Exists: // Then the tenant's namespace and its NetworkPolicies exist too.
-		return d.runKMSCheck()
+		return d.runCheck(d.KMSCheck.Task, CreateKMSCheck, DeleteKMSCheck, "checking that the tenant's KMS plugins can decrypt the backup")
 	case d.spec.DryRun:
 		return d.fail(KMSNotCheckedReason, "the backup is intact, but the tenant has no namespace with etcd yet, in which its KMS "+
 			"plugins could show that they can decrypt it; start the restore, which checks that before it writes any data, or "+
@@ -34,22 +34,4 @@ func (d *decision) checkKMS() phase.Outcome {
 	// The tenant is being rebuilt and has no etcd StatefulSet yet. Later steps restore its credentials and wait for the
 	// StatefulSet. The plugins are checked in a reconcile after that, before any data is written.
 	return phase.Proceed()
-}
-
-func (d *decision) runKMSCheck() phase.Outcome {
-	switch task := d.KMSCheck.Task; {
-	case task.Stale:
-		d.do(DeleteKMSCheck)
-	case task.Result != nil:
-		return phase.Proceed()
-	case task.Refusal.Reason != "":
-		return d.fail(task.Refusal.Reason, "%s. The cluster was not changed", task.Refusal.Message)
-	case task.Finished:
-		return d.replaceFinished(task, DeleteKMSCheck)
-	case task.Problem.Reason != "":
-		return agentpod.Block(task.Problem)
-	case !task.Exists:
-		d.do(CreateKMSCheck)
-	}
-	return d.wait("checking that the tenant's KMS plugins can decrypt the backup")
 }

@@ -99,7 +99,8 @@ type Observed struct {
 	Prepare          Task  `json:"prepare"`
 	Seed             Task  `json:"seed"`
 
-	KMSCheck KMSCheck `json:"kmsCheck"`
+	KMSCheck  KMSCheck  `json:"kmsCheck"`
+	Preflight Preflight `json:"preflight"`
 }
 
 // Workload is the members' StatefulSet.
@@ -143,7 +144,7 @@ type Member struct {
 	Corrupt   bool   `json:"corrupt"`
 }
 
-// Task is a seed pod, a prepare pod, or the pod of spec.agent.
+// Task is a pod of the restore, or the pod of spec.agent.
 type Task struct {
 	agentpod.State `json:",inline"`
 	// Foreign is true if the pod belongs to another EtcdRestore.
@@ -189,6 +190,9 @@ const (
 	DeletePrepare Verb = "DeletePrepare"
 	CreateSeed    Verb = "CreateSeed"
 	DeleteSeed    Verb = "DeleteSeed"
+
+	CreatePreflight Verb = "CreatePreflight"
+	DeletePreflight Verb = "DeletePreflight"
 
 	CreateKMSCheck Verb = "CreateKMSCheck"
 	DeleteKMSCheck Verb = "DeleteKMSCheck"

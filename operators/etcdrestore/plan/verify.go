@@ -13,8 +13,8 @@ import (
 
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
-	return phase.First(d.checkRequest, d.checkNotPaused, d.checkDryRunAdmission, d.verifySource, d.checkKMS, d.reportDryRun,
-		d.restoreCredentials, d.awaitWorkload, d.commit)
+	return phase.First(d.checkRequest, d.checkNotPaused, d.checkDryRunAdmission, d.verifySource, d.checkPreflight, d.checkKMS,
+		d.reportDryRun, d.restoreCredentials, d.awaitWorkload, d.commit)
 }
 
 func (d *decision) verifySource() phase.Outcome {

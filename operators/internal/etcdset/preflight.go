@@ -83,6 +83,12 @@ func ReadPreflight(pod *corev1.Pod) *Preflight {
 	}
 }
 
+// HasFailed reports whether members with the pod's image, flags and placement would not start.
+func (p *Preflight) HasFailed(now time.Time) bool {
+	age := now.Sub(p.Created)
+	return !p.Succeeded && !p.Evicted && (p.Rejected || p.Failing && age >= failureGrace || age >= startTimeout)
+}
+
 func (w Workload) needsPreflight(desired corev1.PodTemplateSpec) bool {
 	d := w.Deployed
 	return w.Spec.Preflight != nil && d.StartDigest != "" && w.Initialized() &&
@@ -118,12 +124,11 @@ const keptPrefix = "the members keep their image, flags and placement, because "
 var preflightPending = Problem{ProgressingReason, "trying the new image, flags and placement in a preflight pod"}
 
 func (w Workload) preflightResult() Problem {
-	pod := w.Preflight
-	switch age := w.Now.Sub(pod.Created); {
+	switch pod := w.Preflight; {
 	case pod.Succeeded:
 		return Problem{}
 	case pod.Evicted: // This says nothing about the template. The pod is recreated after failureGrace.
-	case pod.Rejected, pod.Failing && age >= failureGrace, age >= startTimeout:
+	case pod.HasFailed(w.Now):
 		return Problem{v1alpha1.PreflightFailedReason,
 			keptPrefix + "pod " + pod.Name + " does not run with the new ones: " + pod.Problem + "; correct " + w.Spec.Field}
 	case pod.Unschedulable:

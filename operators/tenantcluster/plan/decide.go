@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -135,14 +136,15 @@ func DesiredEtcd(t *v1alpha1.TenantCluster) (version string, args []string) {
 	return in.Tenant.Spec.Etcd.Version, in.Args(Etcd)
 }
 
-// EtcdSpecProblem returns why a tenant's etcd that is not deployed yet cannot run its spec, or "".
-func EtcdSpecProblem(t *v1alpha1.TenantCluster, images Images) string {
+// DesiredEtcdPod returns a member of a tenant's etcd that is not deployed yet, or why that etcd cannot run its spec.
+func DesiredEtcdPod(t *v1alpha1.TenantCluster, images Images) (member corev1.PodSpec, invalid string) {
 	c := Config{Images: images}
 	in := renderOf(withEtcdVersion(Observed{Tenant: t}, c), c)
-	if _, err := in.Image(Etcd); err != nil {
-		return err.Error()
+	template, err := in.TemplateAt(Etcd, render.LatestRevision)
+	if err != nil {
+		return member, err.Error()
 	}
-	return in.SpecFault(Etcd)
+	return template.Spec, in.SpecFault(Etcd)
 }
 
 // planWorkloads adds the objects and their replicas. It skips components whose spec is invalid, and returns the first fault.

@@ -46,10 +46,10 @@ func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
 	return templateAt(o, c, latestRevision)
 }
 
-// SpecProblem returns why a standalone cluster that has no StatefulSet cannot run its spec, or "".
-func SpecProblem(ec *v1alpha1.EtcdCluster, images tenantplan.Images) string {
-	_, invalid := podTemplate(Observed{Cluster: ec}, Config{Images: images})
-	return invalid.Message
+// DesiredPod returns a member of a standalone cluster that has no StatefulSet, or why the cluster cannot run its spec.
+func DesiredPod(ec *v1alpha1.EtcdCluster, images tenantplan.Images) (member corev1.PodSpec, invalid string) {
+	t, found := podTemplate(Observed{Cluster: ec}, Config{Images: images})
+	return t.Spec, found.Message
 }
 
 func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, problem) {

@@ -27,6 +27,15 @@ cases:
 - name: a dry run that cannot run them does not succeed
   given: {kmsCheck: {needed: true}, restore: {spec: {dryRun: true}}}
   want: Failed Stalled/KMSNotChecked []
+- name: a dry run tries the members' image and flags
+  given: {preflight: {needed: true}, restore: {spec: {dryRun: true}}}
+  want: Verifying Reconciling/Verifying [CreatePreflight]
+- name: and again after the spec has changed
+  given: {preflight: {needed: true, exists: true, stale: true}, restore: {spec: {dryRun: true}}}
+  want: Verifying Reconciling/Verifying [DeletePreflight]
+- name: it fails if they do not run
+  given: {preflight: {needed: true, exists: true, refusal: {reason: PreflightFailed}}, restore: {spec: {dryRun: true}}}
+  want: Failed Stalled/PreflightFailed []
 - name: the backup of another name
   given: {prepare: {result: {ownerName: fleet/staging}}}
   want: Failed Stalled/ForeignBackup []
