@@ -11,12 +11,15 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	workloadplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/successor"
 )
 
@@ -27,14 +30,17 @@ const webhookGrace = time.Minute
 func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
 	// A dry run checks before its own pods count against a quota.
 	hasPods := s.Restore.Spec.DryRun && cmp.Or(s.seedPod, s.preparePod, s.preflightPod) != nil
-	if s.workload == nil || hasPods || !s.isVerifyingData() {
+	if hasPods || !s.isVerifyingData() {
 		return nil
 	}
-	s.SeedRefused = r.Config.Problem()
+	tries := []func(context.Context, *state) error{r.tryPreflight, r.tryClaim}
+	if s.workload != nil {
+		s.SeedRefused, tries = cmp.Or(s.SeedRefused, r.Config.Problem()), append(tries, r.trySeed, r.tryStop, r.tryRestart)
+	}
 	if s.SeedRefused.Reason != "" {
 		return nil
 	}
-	for _, try := range []func(context.Context, *state) error{r.trySeed, r.tryStop, r.tryRestart} {
+	for _, try := range tries {
 		switch err := try(ctx, s); {
 		case err == nil:
 		case !successor.IsRejection(err): // It says nothing about the restore.
@@ -53,6 +59,26 @@ func (s *state) isVerifyingData() bool {
 	from := s.Restore.Spec.Backup
 	return s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.Restore.DeletionTimestamp == nil && s.Cluster != nil &&
 		(from == nil || !from.CredentialsOnly)
+}
+
+// tryClaim tries to create the first member's claim, which gets the data if that member has none.
+func (r *Reconciler) tryClaim(ctx context.Context, s *state) (err error) {
+	var claim *corev1.PersistentVolumeClaim
+	switch managed := s.Cluster.Spec.Managed; {
+	case s.claims[0] != nil || s.Members[0].NodeDown || s.Restore.Spec.Survivor != nil:
+	case s.workload != nil:
+		claim, err = newClaim(s, 0)
+	case managed != nil:
+		name := workloadplan.Names(s.Cluster).ClaimName(0)
+		claim = new(etcdset.Claim(metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: name, Labels: workloadplan.Labels(s.Cluster)}, managed.Storage))
+	}
+	if claim == nil {
+		return err
+	}
+	if err := r.Client.Create(ctx, claim, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("PersistentVolumeClaim %s is rejected: %w", claim.Name, err)
+	}
+	return nil
 }
 
 func (r *Reconciler) trySeed(ctx context.Context, s *state) error {

@@ -85,17 +85,26 @@ func (r *Reconciler) renderKMSCheck(ctx context.Context, s *state, tenant *v1alp
 	if err = cmp.Or(err, tenanttrust.CheckNamespace(tenant, &namespace)); err != nil {
 		return err
 	}
-	sources := map[string]tenantplan.FileData{}
-	for _, object := range tenantplan.FileObjects(tenant) {
-		if sources[object.String()], err = tenantfiles.Read(ctx, r.Direct, tenant.Namespace, object, r.RequireSecretLabel); err != nil {
-			return fmt.Errorf("reading %s: %w", object, err)
-		}
+	sources, err := r.readFiles(ctx, tenant)
+	if err != nil {
+		return err
 	}
 	plugins := tenantplan.RenderKMSPlugins(tenant, r.Config.PullSecrets, sources, strings.Fields(names))
 	s.KMSCheck.Invalid = agentpod.Problem{Reason: plugins.Reason, Message: plugins.Message}
 	s.newKMSCheck, s.newKMSFiles = r.newKMSCheckObjects(s, plugins)
 	s.KMSCheck.Stale = s.kmsCheckPod != nil && s.kmsCheckPod.Annotations[inputAnnotation] != s.newKMSCheck.Annotations[inputAnnotation]
 	return nil
+}
+
+// readFiles reads the ConfigMaps and Secrets from which a tenant's components get files.
+func (r *Reconciler) readFiles(ctx context.Context, tenant *v1alpha1.TenantCluster) (sources map[string]tenantplan.FileData, err error) {
+	sources = map[string]tenantplan.FileData{}
+	for _, object := range tenantplan.FileObjects(tenant) {
+		if sources[object.String()], err = tenantfiles.Read(ctx, r.Direct, tenant.Namespace, object, r.RequireSecretLabel); err != nil {
+			return nil, fmt.Errorf("reading %s: %w", object, err)
+		}
+	}
+	return sources, nil
 }
 
 // newKMSCheckObjects gives the pod a Secret of its own: the controller of a hibernated tenant does not copy changed files.

@@ -63,8 +63,8 @@ func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore)
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	return s, agentrun.Observe(ctx, s,
 		r.observeCluster, r.observeTenant, r.observeServedTenant, r.observeOthers, r.observeOperations, r.observeWorkload,
-		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observePreflight, r.observeAdmission,
-		r.observeKMSCheck)
+		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.findPreflight, r.observePreflight,
+		r.observeAdmission, r.observeKMSCheck)
 }
 
 func (s *state) key(name string) client.ObjectKey {

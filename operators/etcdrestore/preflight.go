@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -16,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/successor"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -25,80 +27,100 @@ func preflightName(r *v1alpha1.EtcdRestore) string {
 	return "restore-preflight-" + agentrun.Digest(r.UID)[:8]
 }
 
-// observePreflight lets a dry run try the image, flags and placement of members that have not run yet.
-func (r *Reconciler) observePreflight(ctx context.Context, s *state) (err error) {
-	if !s.Restore.Spec.DryRun {
-		return nil
-	}
-	// The pod is next to the StatefulSet, which may have appeared or vanished since, or else next to the EtcdRestore.
+// findPreflight looks in both namespaces, because a tenant may have got or lost its own since the pod was created.
+func (r *Reconciler) findPreflight(ctx context.Context, s *state) (err error) {
 	for _, namespace := range slices.Compact([]string{s.Restore.Namespace, s.Names.Namespace}) {
-		if namespace != "" && s.preflightPod == nil && err == nil {
+		if s.Restore.Spec.DryRun && namespace != "" && s.preflightPod == nil && err == nil {
 			s.preflightPod, err = agentrun.Find[corev1.Pod](ctx, r.Direct, client.ObjectKey{Namespace: namespace, Name: preflightName(s.Restore)})
 		}
 	}
 	s.Preflight.Exists = s.preflightPod != nil
-	switch {
-	case !s.isVerifyingData() || s.Cluster.Spec.Imported != nil:
-	case s.workload == nil:
-		r.renderPreflightFromSpec(s)
-	case s.Cluster.Status.Identity == nil && cmp.Or(s.pods[:]...) == nil: // No member has tried the template, or is trying it.
-		s.newPreflight = s.newPreflightPod(s.Names.Namespace, s.workload.Spec.Template.Spec)
-	}
-	s.Preflight.Needed = s.newPreflight != nil
-	if s.Preflight.Needed && s.Preflight.Exists {
-		s.readPreflight()
-	}
 	return err
 }
 
-// renderPreflightFromSpec checks a cluster that has no StatefulSet. Its status does not tell whether it would get one,
-// because it reports first that it waits for the restore.
-func (r *Reconciler) renderPreflightFromSpec(s *state) {
-	images, hasImages := r.Images, r.Images.Repository != "" || len(r.Images.Exact) > 0
-	if !hasImages {
-		images.Repository = "any"
+// observePreflight lets a dry run try the image, flags and placement of members that have not run yet.
+func (r *Reconciler) observePreflight(ctx context.Context, s *state) error {
+	if !s.Restore.Spec.DryRun || !s.isVerifyingData() || !s.hasUntriedSpec() {
+		return nil
 	}
-	switch member, invalid := s.desiredPod(images); {
-	case invalid != "":
-		s.SeedRefused = agentpod.Problem{Reason: plan.WorkloadMissingReason, Message: "the members' StatefulSet cannot be created: " + invalid}
-	case s.tenant != nil && (s.tenant.Spec.Etcd.Image != "" || s.tenant.Spec.ImageRepository != ""):
-		s.Preflight.TenantImage = member.Containers[0].Image
-	case hasImages && len(member.Containers) > 0:
-		agent := agentrun.NewPod(r.Config, s.Restore.Spec.MemoryLimit)
-		_, secrets := s.pullSecrets()
-		if s.tenant == nil { // A tenant's members refer to copies in its namespace.
-			secrets = append(secrets, member.ImagePullSecrets...)
+	if err := r.renderPreflight(ctx, s); err != nil || s.newPreflight == nil {
+		return err
+	}
+	s.Preflight.Needed = true
+	if s.Preflight.Exists {
+		s.readPreflight()
+	} else if s.Prepare.Result != nil {
+		if err := r.tryPreflight(ctx, s); successor.IsRejection(err) { // A quota counts the finished prepare pod for a moment.
+			s.Preflight.Problem = agentpod.Refused(err.Error())
+			s.Preflight.Problem.Transient = s.Now.Sub(s.Prepare.Since) < webhookGrace
 		}
-		member.ImagePullSecrets, member.SecurityContext = secrets, agent.SecurityContext
-		s.newPreflight = s.newPreflightPod(s.Restore.Namespace, member)
-		// A quota or LimitRange that admits the prepare pod then admits this one.
-		s.newPreflight.Spec.Containers[0].Resources = agent.Container().Resources
 	}
+	return nil
 }
 
-// desiredPod returns a member as the spec has it, or why the cluster would get no StatefulSet even with its credentials.
-func (s *state) desiredPod(images tenantplan.Images) (member corev1.PodSpec, invalid string) {
-	switch c := apimeta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition); {
-	case c != nil && c.Reason == workloadplan.NameConflictReason:
-		return member, c.Message
-	case s.Cluster.Spec.Managed != nil:
-		return workloadplan.DesiredPod(s.Cluster, images)
-	case s.tenant != nil:
-		return tenantplan.DesiredEtcdPod(s.tenant, images)
-	}
-	return member, ""
+// hasUntriedSpec reports whether the members would start with a spec that none has run, and that none is trying now.
+func (s *state) hasUntriedSpec() bool {
+	return (s.Cluster.Spec.Managed != nil || s.tenant != nil) &&
+		(s.workload == nil || s.Cluster.Status.Identity == nil && cmp.Or(s.pods[:]...) == nil)
 }
 
-func (s *state) newPreflightPod(namespace string, member corev1.PodSpec) *corev1.Pod {
+// renderPreflight reads the spec, because the status of a cluster that has no credentials yet reports only that.
+func (r *Reconciler) renderPreflight(ctx context.Context, s *state) error {
+	config := tenantplan.Config{Images: r.Images, PullSecrets: r.Config.PullSecrets, OmitUserIDs: r.Config.OmitUserIDs}
+	hasImages := r.Images.Repository != "" || len(r.Images.Exact) > 0
+	if !hasImages {
+		config.Images.Repository = "any"
+	}
+	member, invalid, err := r.desiredPod(ctx, s, config)
+	_, pullSecrets := s.pullSecrets()
+	switch {
+	case err != nil:
+		return err
+	case invalid != "" && s.workload == nil:
+		s.SeedRefused = agentpod.Problem{Reason: plan.WorkloadMissingReason, Message: "the members' StatefulSet cannot be created: " + invalid}
+	case invalid != "":
+		s.SeedRefused = agentpod.Problem{Reason: v1alpha1.PreflightFailedReason, Message: "the members cannot run their spec: " + invalid}
+	case !hasImages:
+	case s.tenant == nil:
+		member.ImagePullSecrets = append(member.ImagePullSecrets, pullSecrets...)
+		s.setPreflight(s.Restore.Namespace, member, member.Containers[0].Resources)
+	case s.workload != nil:
+		s.setPreflight(s.Names.Namespace, member, member.Containers[0].Resources)
+	case s.tenant.Spec.Etcd.Image != "" || s.tenant.Spec.ImageRepository != "":
+		s.Preflight.TenantImage = member.Containers[0].Image
+	default: // The tenant has no namespace yet. The quota of this one has to admit an agent, but not a member.
+		member.ImagePullSecrets = pullSecrets
+		s.setPreflight(s.Restore.Namespace, member, agentrun.NewPod(r.Config, s.Restore.Spec.MemoryLimit).Container().Resources)
+	}
+	return nil
+}
+
+// desiredPod returns a member as the spec has it, or why the cluster cannot run its spec.
+func (r *Reconciler) desiredPod(ctx context.Context, s *state, c tenantplan.Config) (member corev1.PodSpec, invalid string, err error) {
+	switch ready := apimeta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition); {
+	case ready != nil && ready.Reason == workloadplan.NameConflictReason:
+		invalid = ready.Message
+	case s.tenant == nil:
+		member, invalid = workloadplan.DesiredPod(s.Cluster, workloadplan.Config{Images: c.Images, OmitUserIDs: c.OmitUserIDs})
+	default:
+		var files map[string]tenantplan.FileData
+		files, err = r.readFiles(ctx, s.tenant)
+		member, invalid = tenantplan.DesiredEtcdPod(s.tenant, c, files)
+	}
+	return member, invalid, err
+}
+
+func (s *state) setPreflight(namespace string, member corev1.PodSpec, size corev1.ResourceRequirements) {
 	pod := etcdset.PreflightPod(s.meta(namespace, preflightName(s.Restore), preflightRole), member, nil)
 	pod.Labels[agentrun.NameLabel] = "etcd-preflight" // With the agents' name, NetworkPolicies would let it reach etcd.
-	pod.Spec.Affinity.PodAffinity = nil
+	pod.Spec.Affinity.PodAffinity, pod.Spec.Containers[0].Resources = nil, size
 	pod.Annotations[inputAnnotation] = agentrun.Digest(namespace, pod.Spec)
-	return pod
+	s.newPreflight = pod
 }
 
 func (s *state) readPreflight() {
 	pod, task := etcdset.ReadPreflight(s.preflightPod), &s.Preflight.Task
+	cause := strings.TrimSuffix(pod.Problem, ".")
 	switch {
 	case pod.Terminating, s.preflightPod.Annotations[inputAnnotation] != s.newPreflight.Annotations[inputAnnotation]:
 		task.Stale = true
@@ -115,15 +137,26 @@ func (s *state) readPreflight() {
 		}
 		task.Refusal = agentpod.Problem{Reason: v1alpha1.PreflightFailedReason, Message: fmt.Sprintf(
 			"the members would not start after the restore, because a pod with their image, flags and placement does not run: %s; correct %s",
-			pod.Problem, field)}
+			cause, field)}
 	case pod.Unschedulable:
 		task.Problem = agentpod.Problem{Reason: v1alpha1.UnschedulableReason, Transient: true, Message: fmt.Sprintf(
-			"pod %s, which tries the members' image, flags and placement, has no node: %s", pod.Name, pod.Problem)}
+			"the dry run fails unless pod %s, which is placed like the members, gets a node within five minutes: %s",
+			pod.Name, strings.TrimPrefix(cause, corev1.PodReasonUnschedulable+": "))}
 	}
 }
 
+func (r *Reconciler) tryPreflight(ctx context.Context, s *state) error {
+	if s.newPreflight == nil {
+		return nil
+	}
+	if err := r.Client.Create(ctx, s.newPreflight.DeepCopy(), client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("a pod like the members is rejected: %w", err)
+	}
+	return nil
+}
+
 func (r *Reconciler) createPreflight(ctx context.Context, s *state) error {
-	if s.workload == nil {
+	if s.newPreflight.Namespace == s.Restore.Namespace {
 		secrets, _ := s.pullSecrets()
 		if err := agentrun.Create(ctx, r.Client, secrets...); err != nil {
 			return err

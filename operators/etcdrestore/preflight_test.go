@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -39,21 +40,43 @@ func (f *fixture) checkInvalidSpec(owner client.Object, field string) {
 	set(`{"extraArgs": null, "version": "v3.7.99"}`)
 	f.dryRun("no-image", "WorkloadMissing", "no image is configured for etcd v3.7.99")
 	set(`{` + version + `}`)
-	f.dryRun("valid", "DryRunSucceeded", "")
+	f.dryRun("valid", "DryRunSucceeded", "have passed a preflight")
 }
 
-// checkTenantImage expects an image that a tenant's author chose not to run outside the tenant's namespace. With the bad
-// value, a preflight pod would fail the dry run.
+// checkTenantFiles expects the files of a tenant's etcd to be checked too.
+func (f *fixture) checkTenantFiles(tenant client.Object) {
+	f.patch(tenant, `{"spec": {"etcd": {"files": [{"path": "/etc/crl", "secret": {"name": "absent", "key": "crl"}}]}}}`)
+	f.dryRun("no-file", "WorkloadMissing", "absent")
+	f.patch(tenant, `{"spec": {"etcd": {"files": null}}}`)
+}
+
+// checkTenantImage expects an image that a tenant's author chose to run only in the tenant's namespace. The bad value
+// shows whether a preflight pod has run.
 func (f *fixture) checkTenantImage(tenant client.Object) {
 	f.patch(tenant, `{"spec": {"etcd": {"image": "example.invalid/etcd", "extraArgs": [{"name": "max-txn-ops", "value": "many"}]}}}`)
 	f.dryRun("own-image", "DryRunSucceeded", "image example.invalid/etcd was not tried")
+
+	// This is the state after a restore of only the credentials. The StatefulSet has an earlier, valid spec.
+	ec, set := f.cluster(), f.statefulSet()
+	ec.Status.Identity, set.Spec.Replicas = nil, new(int32(0))
+	must(f.t, f.Status().Update(f.t.Context(), ec), client.IgnoreNotFound(f.Delete(f.t.Context(), &corev1.Pod{
+		ObjectMeta: meta(f.names.Namespace, f.member.Name),
+	})))
+	f.create(set)
+	f.dryRun("in-namespace", "PreflightFailed", `invalid value "many"`)
+	f.patch(tenant, `{"spec": {"etcd": {"extraArgs": [{"name": "max-txn-op", "value": "1"}]}}}`)
+	f.dryRun("rejected-spec", "PreflightFailed", "has no flag --max-txn-op")
 }
 
-// checkUntriedTemplate gives a cluster that has never served a StatefulSet, as a restore of only its credentials does.
-func (f *fixture) checkUntriedTemplate() {
-	set := f.statefulSet()
-	set.Spec.Replicas, set.Spec.Template.Spec.Containers[0].Args = new(int32(0)), []string{"--max-txn-ops=few"}
-	f.create(set)
-	f.dryRun("untried", "PreflightFailed", `invalid value "few"`)
-	must(f.t, f.Delete(f.t.Context(), set))
+// checkRebuildQuota leaves no room for the claim, and then none for a member, of a standalone cluster without a StatefulSet.
+func (f *fixture) checkRebuildQuota() {
+	quota := &corev1.ResourceQuota{ObjectMeta: meta(fleet, "rebuild")}
+	f.create(quota)
+	for _, name := range []corev1.ResourceName{corev1.ResourcePersistentVolumeClaims, corev1.ResourceMemory} {
+		quota.Status.Hard = corev1.ResourceList{name: resource.MustParse("0")}
+		quota.Status.Used = quota.Status.Hard
+		must(f.t, f.Status().Update(f.t.Context(), quota))
+		f.dryRun("no-"+string(name), v1alpha1.FailedCreateReason, "exceeded quota: rebuild, requested: "+string(name))
+	}
+	must(f.t, f.Delete(f.t.Context(), quota))
 }

@@ -128,6 +128,7 @@ func TestBackUpAndRestore(t *testing.T) {
 		must(t, f.Delete(t.Context(), f.statefulSet()))
 		tenant := &v1alpha1.TenantCluster{ObjectMeta: meta(fleet, clusterName)}
 		f.checkInvalidSpec(tenant, "etcd")
+		f.checkTenantFiles(tenant)
 		f.checkTenantImage(tenant)
 	})
 	t.Run("kms", func(t *testing.T) {
@@ -308,7 +309,7 @@ func (f *fixture) checkRebuild(backup *v1alpha1.EtcdBackup) {
 	f.patch(f.cluster(), `{"spec": {"managed": {"extraArgs": [{"name": "quota-backend-bytes", "value": "4096"}]}}}`)
 	f.finish(f.request("small", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}, DryRun: true}), "DoesNotFit")
 	f.checkInvalidSpec(f.cluster(), "managed")
-	f.checkUntriedTemplate()
+	f.checkRebuildQuota()
 	restore := f.request("rebuild", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}})
 	if got := f.secret(fleet, f.names.ClientCASecret()); !bytes.Equal(got.Data["tls.key"], f.etcd.CA.Key) {
 		f.t.Fatal("the client CA is not the old one")

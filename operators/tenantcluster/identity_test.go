@@ -233,6 +233,12 @@ func tenantIsRebuiltFromBundle(t *testing.T, c client.Client) {
 		t.Fatalf("the tenant is rebuilt in %s, want %s", h.home, old.home)
 	}
 	h.awaitRebuilt(caKey, v1alpha1.WaitingForRestoreReason)
+
+	// A restore may wait for the spec, so the tenant must not just point back at the restore.
+	h.patch(h.tc, `{"spec":{"etcd":{"files":[{"path":"/etc/crl","secret":{"name":"absent","key":"crl"}}]}}}`)
+	h.awaitStalled("True FileMissing", "absent")
+	h.patch(h.tc, `{"spec":{"etcd":{"files":null}}}`)
+	h.awaitStalled("True WaitingForRestore")
 }
 
 // destroy deletes a Secret in spite of its finalizer, which the operator keeps putting back.

@@ -98,6 +98,7 @@ func (d *decision) reportDryRun() phase.Outcome {
 	default:
 		report = "all data would be discarded"
 	}
+	report += d.preflightReport()
 	if known := d.knownRevision(); known > d.status.Revision {
 		report += fmt.Sprintf("; the cluster had reached revision %d", known)
 	}
@@ -107,11 +108,20 @@ func (d *decision) reportDryRun() phase.Outcome {
 	if d.spec.Backup != nil {
 		report += d.credentialsReport()
 	}
-	if image := d.Preflight.TenantImage; image != "" {
-		report += "; the tenant's own image " + image + " was not tried, because it runs only in the tenant's namespace: " +
-			"to try it, restore with credentialsOnly and repeat the dry run"
-	}
 	return phase.Succeed(DryRunSucceededReason, "dry run: "+report+d.blockerReport())
+}
+
+func (d *decision) preflightReport() string {
+	notTried := "; the tenant's own image " + d.Preflight.TenantImage + " was not tried, because it may run only in the tenant's namespace"
+	switch {
+	case d.Preflight.Needed:
+		return "; etcd's image, flags and placement have passed a preflight"
+	case d.Preflight.TenantImage == "":
+		return ""
+	case d.spec.Backup != nil && !d.foreign():
+		return notTried + ": to try it, restore with credentialsOnly and repeat the dry run"
+	}
+	return notTried + ", which the restore creates"
 }
 
 // credentialsReport says whose CAs and keys a tenant has after the restore of a backup.

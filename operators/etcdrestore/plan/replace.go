@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
@@ -142,6 +143,9 @@ func (d *decision) recordSeed(result *Result) phase.Outcome {
 	return d.wait("the volume of %s holds the restored data", d.status.Member)
 }
 
+// unboundClaims is in the scheduler's message for a pod whose claim has no volume.
+const unboundClaims = "unbound immediate PersistentVolumeClaims"
+
 func (d *decision) awaitSeed() phase.Outcome {
 	task := d.Seed
 	switch {
@@ -156,6 +160,9 @@ func (d *decision) awaitSeed() phase.Outcome {
 		return d.wait("waiting for pod %s to terminate", SeedName(d.Names))
 	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.Members[d.ordinal()].Pinned:
 		return d.checkVolume()
+	case task.Problem.Reason == v1alpha1.UnschedulableReason && strings.Contains(task.Problem.Message, unboundClaims):
+		task.Problem.Message = fmt.Sprintf("PersistentVolumeClaim %s gets no volume; run kubectl -n %s describe pvc %[1]s, and check "+
+			"that its StorageClass exists and can provision one", d.Names.ClaimName(d.ordinal()), d.Names.Namespace)
 	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.spec.Survivor == nil:
 		task.Problem.Message += fmt.Sprintf(". If the volume is bound to a lost node, delete PersistentVolumeClaim "+
 			"%s/%s; the restore creates a new one", d.Names.Namespace, d.Names.ClaimName(d.ordinal()))

@@ -51,6 +51,9 @@ func DecideTenant(o Observed, c Config) Plan {
 	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, health.RestartForRoles()
 	invalidSpec := planWorkloads(o, in, &p)
 	dataLost, etcdSpecRejected, etcdStalled := etcdFaults(o, p)
+	if dataLost.Reason == v1alpha1.WaitingForRestoreReason { // The restore may be waiting for a valid spec in turn.
+		dataLost = cmp.Or(invalidSpec, dataLost)
+	}
 	var badRoutes, badRules tenant.Fault
 	p.Workers, badRoutes = expose.PlanRoutes(in.Exposure)
 	p.APIGateway, badRules = gatewayrules.Deliver(t, o.APIGateway.Pods)
@@ -136,15 +139,16 @@ func DesiredEtcd(t *v1alpha1.TenantCluster) (version string, args []string) {
 	return in.Tenant.Spec.Etcd.Version, in.Args(Etcd)
 }
 
-// DesiredEtcdPod returns a member of a tenant's etcd that is not deployed yet, or why that etcd cannot run its spec.
-func DesiredEtcdPod(t *v1alpha1.TenantCluster, images Images) (member corev1.PodSpec, invalid string) {
-	c := Config{Images: images}
+// DesiredEtcdPod returns a member of a tenant's etcd that has not run yet, or why that etcd cannot run its spec. files has
+// the content of each of the FileObjects.
+func DesiredEtcdPod(t *v1alpha1.TenantCluster, c Config, files map[string]FileData) (member corev1.PodSpec, invalid string) {
 	in := renderOf(withEtcdVersion(Observed{Tenant: t}, c), c)
+	in.Files.Sources = files
 	template, err := in.TemplateAt(Etcd, render.LatestRevision)
 	if err != nil {
 		return member, err.Error()
 	}
-	return template.Spec, in.SpecFault(Etcd)
+	return template.Spec, in.TemplateFault(Etcd).Message
 }
 
 // planWorkloads adds the objects and their replicas. It skips components whose spec is invalid, and returns the first fault.

@@ -46,9 +46,9 @@ func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
 	return templateAt(o, c, latestRevision)
 }
 
-// DesiredPod returns a member of a standalone cluster that has no StatefulSet, or why the cluster cannot run its spec.
-func DesiredPod(ec *v1alpha1.EtcdCluster, images tenantplan.Images) (member corev1.PodSpec, invalid string) {
-	t, found := podTemplate(Observed{Cluster: ec}, Config{Images: images})
+// DesiredPod returns a member of a standalone cluster that has not run yet, or why the cluster cannot run its spec.
+func DesiredPod(ec *v1alpha1.EtcdCluster, c Config) (member corev1.PodSpec, invalid string) {
+	t, found := podTemplate(Observed{Cluster: ec}, c)
 	return t.Spec, found.Message
 }
 

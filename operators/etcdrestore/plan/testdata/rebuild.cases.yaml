@@ -36,6 +36,14 @@ cases:
 - name: it fails if they do not run
   given: {preflight: {needed: true, exists: true, refusal: {reason: PreflightFailed}}, restore: {spec: {dryRun: true}}}
   want: Failed Stalled/PreflightFailed []
+- name: a tenant's own image can be tried once the credentials have brought its namespace
+  given: {preflight: {tenantImage: own}, restore: {spec: {dryRun: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: restore with credentialsOnly
+- name: but a clone cannot get only those
+  given: {preflight: {tenantImage: own}, restore: {spec: {dryRun: true, backup: {allowForeign: true}}}, prepare: {result: {ownerName: fleet/staging}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: namespace, which the restore creates
 - name: the backup of another name
   given: {prepare: {result: {ownerName: fleet/staging}}}
   want: Failed Stalled/ForeignBackup []

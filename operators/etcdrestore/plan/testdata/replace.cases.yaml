@@ -92,6 +92,10 @@ cases:
   given: {seed: {exists: true, problem: {reason: Unschedulable}}}
   want: Seeding Stalled/Unschedulable []
   message: delete PersistentVolumeClaim prod-ns/data-etcd-0
+- name: a claim that gets no volume
+  given: {seed: {exists: true, problem: {reason: Unschedulable, message: "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims"}}}
+  want: Seeding Stalled/Unschedulable []
+  message: check that its StorageClass exists
 - name: the pod of another restore goes first
   given: {seed: {exists: true, foreign: true}}
   want: Seeding Reconciling/Seeding [DeleteSeed]
