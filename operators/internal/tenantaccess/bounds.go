@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"sync"
@@ -64,14 +65,20 @@ func (b *boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// send adds the cause to the error of a request that ends while it waits for DNS, which would read like a slow tenant.
+// send names DNS in the error of a request that fails for it. Otherwise a timeout would read like a slow tenant, and a
+// failed lookup would have a source port that changes the tenant's status with every probe.
 func (b *boundedTransport) send(r *http.Request) (*http.Response, error) {
 	var resolving atomic.Bool
 	response, err := b.next.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{
 		DNSStart: func(httptrace.DNSStartInfo) { resolving.Store(true) },
 		DNSDone:  func(httptrace.DNSDoneInfo) { resolving.Store(false) },
 	})))
-	if err != nil && resolving.Load() {
+	switch lookup, failed := errors.AsType[*net.DNSError](err); {
+	case failed && lookup.IsNotFound:
+		return nil, fmt.Errorf("the meta cluster's DNS has no name %s", r.URL.Hostname())
+	case failed:
+		return nil, fmt.Errorf("the meta cluster's DNS fails to resolve %s", r.URL.Hostname())
+	case err != nil && resolving.Load():
 		return nil, fmt.Errorf("the meta cluster's DNS does not respond: %w", err)
 	}
 	return response, err

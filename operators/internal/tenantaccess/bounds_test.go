@@ -158,3 +158,47 @@ func TestTimeoutNamesASilentDNSServer(t *testing.T) {
 		}
 	}
 }
+
+// The error ends up in a condition, so a text that changes would cost a status write for each probe of each tenant.
+func TestFailedLookupNamesDNSInTheSameWords(t *testing.T) {
+	answering := func(code byte) net.PacketConn {
+		server, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { server.Close() })
+		go func() {
+			for query := make([]byte, 1500); ; {
+				n, from, err := server.ReadFrom(query)
+				if err != nil {
+					return
+				}
+				query[2], query[3] = query[2]|0x80, 0x80|code // The header of a response from a recursive server.
+				_, _ = server.WriteTo(query[:n], from)
+			}
+		}()
+		return server
+	}
+	const serverFailure, nameError = 2, 3
+	stopped, failing, healthy := answering(0), answering(serverFailure), answering(nameError)
+	stopped.Close()
+	for server, want := range map[net.PacketConn]string{
+		stopped: "the meta cluster's DNS fails to resolve kube-apiserver.tc-a.svc",
+		failing: "the meta cluster's DNS fails to resolve kube-apiserver.tc-a.svc",
+		healthy: "the meta cluster's DNS has no name kube-apiserver.tc-a.svc",
+	} {
+		resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "udp", server.LocalAddr().String())
+		}}
+		tc := &v1alpha1.TenantCluster{Status: v1alpha1.TenantClusterStatus{Namespace: "tc-a"}}
+		c, err := Open(tc, nil, WithDialer((&net.Dialer{Resolver: resolver}).DialContext))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = c.Clientset().CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
+		c.Close()
+		if err == nil || !strings.HasSuffix(err.Error(), `": `+want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
