@@ -18,8 +18,10 @@ export SEED
 RUN ?= .
 # Thanos and Karpenter are left out so that CI does not download their dependencies; tidy them by hand.
 MODULES := $(filter-out e2e/components/thanos/ e2e/components/karpenter/,$(dir $(shell git ls-files '*go.mod')))
-# What make demo and make test build; these modules use the same version of every library that they share.
-ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus konnectivity cloud-controller)
+# What make demo and make test build. The modules of each group use the same version of every library that they share: the latest
+# for the product, and for the cluster that of its Kubernetes and etcd releases.
+ALIGNED_PRODUCT := . e2e $(addprefix e2e/components/,helm prometheus)
+ALIGNED_CLUSTER := $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner konnectivity cloud-controller)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
 LINTED := . e2e hack/codegen $(addprefix e2e/components/,etcd network-policies pause volume-provisioner workload)
 # What make test runs: the suites need a meta cluster, and e2e/kvass, e2e/migration and hack/compat have targets of their own.
@@ -199,7 +201,8 @@ generate: bin/controller-gen bin/crd-ref-docs ## Regenerate CRDs, deep copies, t
 	cd hack/codegen && go run ./apisplit ../../bin/api-reference.md ../../docs/reference
 	cd hack/codegen && go run ./metricsdoc ../..
 	@set -e; for module in $(MODULES); do echo "tidy $$module"; (cd $$module && go mod tidy); done
-	hack/align-modules $(ALIGNED)
+	hack/align-modules $(ALIGNED_PRODUCT)
+	hack/align-modules $(ALIGNED_CLUSTER)
 	git ls-files -z '*.go' | xargs -0 gofmt -w
 	cd e2e/components/kubernetes && go mod tidy -modfile=v1.35.mod
 
@@ -299,8 +302,8 @@ bench-console: assets bin/metapilot console/ui/node_modules chromium ## First pa
 	cd e2e && go run ./bench/console -out ../bench $(ARGS)
 
 console/ui/node_modules: console/ui/package.json console/ui/package-lock.json
-	@command -v npm >/dev/null || hack/require-package npm
-	cd console/ui && npm ci && touch node_modules
+	@command -v npm >/dev/null || { echo "install Node.js 26 with npm"; exit 1; }
+	cd console/ui && npm ci --engine-strict && touch node_modules
 
 .PHONY: chromium
 chromium:

@@ -15,6 +15,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/etcdagent/backup"
 	"github.com/metapilot/metapilot/etcdagent/restore"
@@ -138,7 +139,7 @@ func fileContent(t *testing.T, path string) map[string]string {
 	must(t, db.View(func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("key")).ForEach(func(k, v []byte) error {
 			var kv mvccpb.KeyValue
-			err := kv.Unmarshal(v)
+			err := proto.Unmarshal(v, &kv)
 			if content[string(kv.Key)] = describe(&kv); len(k) > 17 || len(v) == 0 {
 				delete(content, string(kv.Key))
 			}

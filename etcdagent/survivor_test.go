@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/etcdagent/seed"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -70,15 +71,15 @@ func survivorKeepsWhatOnlyItsWALHas(t *testing.T, version string) {
 
 // appendUncommittedPut leaves the WAL as it is on a follower that has stored an entry but not heard of its commit.
 func appendUncommittedPut(t *testing.T, dataDir, key, value string) {
-	log, err := wal.Open(zap.NewNop(), datadir.ToWALDir(dataDir), walpb.Snapshot{})
+	log, err := wal.Open(zap.NewNop(), datadir.ToWALDir(dataDir), &walpb.Snapshot{})
 	must(t, err)
 	defer log.Close()
 	_, state, entries, err := log.ReadAll()
 	must(t, err)
-	request := pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}, Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}
-	data, err := request.Marshal()
+	request := &pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}, Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}
+	data, err := proto.Marshal(request)
 	must(t, err)
-	must(t, log.Save(state, []raftpb.Entry{{Term: state.Term, Index: entries[len(entries)-1].Index + 1, Data: data}}))
+	must(t, log.Save(state, []*raftpb.Entry{{Term: state.Term, Index: new(entries[len(entries)-1].GetIndex() + 1), Data: data}}))
 }
 
 // replayRig has a killed member, a copy of its first database, and the content that it served last.

@@ -162,7 +162,7 @@ func (w *world) start() {
 		t.Fatal(err)
 	}
 	w.lag = &lag{Client: m.GetClient(), live: w.Client, sharded: w.shard != nil, still: map[string]client.Object{}}
-	recorder := m.GetEventRecorder(actuator.Owner)
+	var recorder events.EventRecorder = m.GetEventRecorder(actuator.Owner)
 	if w.also != nil {
 		recorder = w.also(m, recorder)
 	}

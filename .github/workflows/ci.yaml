@@ -27,7 +27,7 @@ jobs:
         cache: false # The build runs as root, with root's caches.
     - uses: actions/setup-node@v5
       with:
-        node-version: 20
+        node-version: 26
     - name: Run .ci/run
       # The meta cluster needs root, and Git refuses a checkout that belongs to another user.
       run: |

@@ -126,7 +126,7 @@ kvass:
   # Registry and path of the Metapilot images. If `image` is empty, it is `<repository>/kvass:<appVersion>`.
   repository: ""
   # The Prometheus image, version 3.0 or later.
-  prometheus: quay.io/prometheus/prometheus:v3.14.0
+  prometheus: quay.io/prometheus/prometheus:v3.16.0
   # Names of image pull Secrets in the release namespace.
   pullSecrets: []
   # Run the shards as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs itself.

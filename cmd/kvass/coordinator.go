@@ -12,8 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"uuid"
+
 	"github.com/KimMachineGun/automemlimit/memlimit"
-	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/spf13/cobra"
@@ -158,5 +159,5 @@ func (o *options) setUpLeaderElection(client kubernetes.Interface) (lead.Candida
 		return nil, fmt.Errorf("invalid --leader.lease %q: expected namespace/name", o.leaderLease)
 	}
 	host, err := os.Hostname()
-	return lead.Lease{Client: client, Namespace: namespace, Name: name, Identity: host + "_" + uuid.NewString()}, err
+	return lead.Lease{Client: client, Namespace: namespace, Name: name, Identity: host + "_" + uuid.NewV4().String()}, err
 }

@@ -197,9 +197,9 @@ func (f etcdFixture) testStatus(t *testing.T) {
 
 func (f etcdFixture) testImported(t *testing.T) {
 	f.check(t, map[string]string{
-		"inspect meta --window 10ms --checks resources,health":         "secrets",
-		"keys meta /registry/namespaces/ --limit 1":                    "--continue '/registry/namespaces/default'",
-		"keys meta /registry/secrets/ --continue /registry/secrets/x":  "No keys found.",
+		"inspect meta --window 10ms --checks resources,health":        "secrets",
+		"keys meta /registry/namespaces/ --limit 1":                   "--continue '/registry/namespaces/default'",
+		"keys meta /registry/secrets/ --continue /registry/secrets/x": "No keys found.",
 		"keys meta --limit 0":                                          "error: invalid --limit",
 		"get meta /registry/pods/default/main-0":                       "nodeName: node-a",
 		"get meta /registry/metapilot.io/etcdbackups/default/nightly":  "claimName: backups",

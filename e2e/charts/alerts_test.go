@@ -47,7 +47,7 @@ func TestAlertsFire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := component.Find(component.Promtool, "v3.14.0")
+	c, err := component.Find(component.Promtool, "v3.16.0")
 	if err != nil {
 		t.Fatal(err)
 	}

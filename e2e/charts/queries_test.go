@@ -36,7 +36,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/programs"
 )
 
-var prometheusVersion = flag.String("prometheus-version", "v3.14.0", `Prometheus for the scaler's queries; "debian" is version 2`)
+var prometheusVersion = flag.String("prometheus-version", "v3.16.0", `Prometheus for the scaler's queries; "debian" is version 2`)
 
 const queriedNamespace = "tc-demo"
 

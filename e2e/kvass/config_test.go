@@ -30,7 +30,7 @@ var releases = []release{
 	{"debian", []string{ // 2.42: what came later
 		"discoveries.yml", "generated.yml", "histograms.yml", "limits.yml", "lists.yml", "parts.yml", "remote_write.yml", "unknown.yml", "utf8.yml",
 	}},
-	{"v3.14.0", []string{"unknown.yml"}},
+	{"v3.16.0", []string{"unknown.yml"}},
 }
 
 // built is the file of a program of Prometheus.

@@ -65,7 +65,7 @@ func localAddress(t *testing.T) string { return fmt.Sprintf("127.0.0.1:%d", free
 func newComparison(t *testing.T, r *region, flags ...string) *comparison {
 	t.Helper()
 	c := &comparison{fleet: &fleet{
-		t: t, folder: t.TempDir(), address: localAddress(t), binary: binary(t, component.Prometheus, "v3.14.0"),
+		t: t, folder: t.TempDir(), address: localAddress(t), binary: binary(t, component.Prometheus, "v3.16.0"),
 		flags: append(flags, "--cap.series=1000", "--moves.cooldown=1s"),
 	}}
 	c.serveTargets()

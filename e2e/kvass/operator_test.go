@@ -49,7 +49,7 @@ func TestOperatorConfigIsScrapedAndReloaded(t *testing.T) {
 	t.Cleanup(server.Close)
 	f := &fleet{
 		t: t, folder: t.TempDir(), address: localAddress(t), flags: []string{"--cap.series=100"},
-		binary: binary(t, component.Prometheus, "v3.14.0"),
+		binary: binary(t, component.Prometheus, "v3.16.0"),
 	}
 	ca := write(t, f.folder, "ca.crt", "%s", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
 	generate := func(targets int) {

@@ -20,9 +20,9 @@ import (
 type serverKind struct{ name, component, version, agentFlag string }
 
 var serverKinds = []serverKind{
-	{"prometheus-3", component.Prometheus, "v3.14.0", ""},
+	{"prometheus-3", component.Prometheus, "v3.16.0", ""},
 	{"prometheus-2", component.Prometheus, "debian", ""},
-	{"agent-3", component.Prometheus, "v3.14.0", "--agent"},
+	{"agent-3", component.Prometheus, "v3.16.0", "--agent"},
 	{"agent-2", component.Prometheus, "debian", "--enable-feature=agent"},
 	{"vmagent", component.VMAgent, "debian", ""},
 }
@@ -30,7 +30,7 @@ var serverKinds = []serverKind{
 // withStore starts a store. It returns the remote_write section for it, and a function that starts a server.
 func (k serverKind) withStore(t *testing.T) (store endpoint, section string, launch func(config, address string) *program) {
 	store = endpoint(localAddress(t))
-	run(t, built(t, component.Prometheus, "v3.14.0"), "--config.file", write(t, t.TempDir(), "store.yml", ""),
+	run(t, built(t, component.Prometheus, "v3.16.0"), "--config.file", write(t, t.TempDir(), "store.yml", ""),
 		"--storage.tsdb.path", t.TempDir(), "--web.listen-address", string(store), "--web.enable-remote-write-receiver")
 	url, path := "http://"+string(store)+"/api/v1/write", built(t, k.component, k.version)
 	section = fmt.Sprintf("remote_write: [{url: %q, queue_config: {batch_send_deadline: 1s}}]\n", url)

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
@@ -63,6 +64,6 @@ func eventRecord(event *mvccpb.Event) (format.Record, error) {
 	if event.Type == mvccpb.DELETE {
 		kind, kv = format.KindDelete, &mvccpb.KeyValue{Key: kv.Key}
 	}
-	body, err := kv.Marshal()
+	body, err := proto.Marshal(kv)
 	return format.Record{Kind: kind, Body: body}, err
 }

@@ -22,14 +22,16 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 )
 
 // raftLog is the part of a member's WAL after its last snapshot.
 type raftLog struct {
 	memberID      uint64
 	snapshotIndex uint64
-	entries       []raftpb.Entry
-	last          raftpb.Entry
+	entries       []*raftpb.Entry
+	last          *raftpb.Entry
 }
 
 // readWAL takes no lock, and ignores a torn last record.
@@ -47,22 +49,22 @@ func readWAL(dataDir string) (raftLog, error) {
 	defer file.Close()
 	var member pb.Metadata
 	metadata, _, entries, err := file.ReadAll()
-	if err = errors.Join(err, member.Unmarshal(metadata)); err != nil {
+	if err = errors.Join(err, proto.Unmarshal(metadata, &member)); err != nil {
 		return raftLog{}, err
 	}
-	last := raftpb.Entry{Term: start.Term, Index: start.Index}
+	last := &raftpb.Entry{Term: start.Term, Index: start.Index}
 	if len(entries) > 0 {
 		last = entries[len(entries)-1]
 	}
-	return raftLog{memberID: member.NodeID, snapshotIndex: start.Index, entries: entries, last: last}, nil
+	return raftLog{memberID: member.GetNodeID(), snapshotIndex: start.GetIndex(), entries: entries, last: last}, nil
 }
 
 // removesMember reports whether the log takes its own member out of the cluster.
 func (l raftLog) removesMember() bool {
 	for _, entry := range l.entries {
 		var change raftpb.ConfChange
-		if entry.Type == raftpb.EntryConfChange && change.Unmarshal(entry.Data) == nil &&
-			change.Type == raftpb.ConfChangeRemoveNode && change.NodeID == l.memberID {
+		if entry.GetType() == raftpb.EntryConfChange && proto.Unmarshal(entry.Data, &change) == nil &&
+			change.GetType() == raftpb.ConfChangeRemoveNode && change.GetNodeId() == l.memberID {
 			return true
 		}
 	}
@@ -88,29 +90,44 @@ func (l raftLog) replay(ctx context.Context, path string, applied uint64) (err e
 	if err = errors.Join(tokenErr, alarmErr); err == nil {
 		const bcryptCost, noQuota = 10, -1
 		users := auth.NewAuthStore(log, schema.NewAuthBackend(log, db), noTokens, bcryptCost)
-		applier := apply.NewUberApplier(log, db, keys, alarms, users, leases, cluster, noRaft{}, nil, nil, time.Minute, false, noQuota)
-		for _, entry := range l.entries {
-			if request := dataChange(entry); request != nil && entry.Index > applied && ctx.Err() == nil {
-				applier.Apply(request) // A request that fails here has failed on every member.
-			}
-		}
+		err = l.applyEntries(ctx, apply.NewUberApplier(apply.ApplierOptions{
+			Logger: log, Backend: db, KV: keys, AlarmStore: alarms, AuthStore: users, Lessor: leases, Cluster: cluster,
+			RaftStatus: noRaft{}, WarningApplyDuration: time.Minute, QuotaBackendBytesCfg: noQuota,
+		}), applied)
 	}
 	// These are not deferred, because a panic leaves etcd's locks held.
 	leases.Stop()
-	return errors.Join(err, ctx.Err(), keys.Close(), db.Close())
+	return errors.Join(err, keys.Close(), db.Close())
 }
 
-// dataChange decodes an entry's request. It returns nil for one about the old cluster's members, versions or logins.
-func dataChange(entry raftpb.Entry) *pb.InternalRaftRequest {
-	r := &pb.InternalRaftRequest{}
-	switch {
-	case entry.Type != raftpb.EntryNormal, len(entry.Data) == 0:
-	case r.Unmarshal(entry.Data) != nil, r.V2 != nil: // etcd 3.5 publishes members and versions as v2 requests.
-	case r.ClusterVersionSet != nil, r.ClusterMemberAttrSet != nil, r.DowngradeInfoSet != nil, r.Authenticate != nil:
-	default:
-		return r
+// applyEntries applies the requests that change data. One that fails here has failed on every member.
+func (l raftLog) applyEntries(ctx context.Context, applier apply.UberApplier, applied uint64) error {
+	for _, entry := range l.entries {
+		if entry.GetIndex() <= applied || entry.GetType() != raftpb.EntryNormal || len(entry.Data) == 0 || isV2(entry.Data) {
+			continue
+		}
+		request := &pb.InternalRaftRequest{}
+		if err := cmp.Or(ctx.Err(), proto.Unmarshal(entry.Data, request)); err != nil {
+			return fmt.Errorf("replaying entry %d of its WAL: %w", entry.GetIndex(), err)
+		}
+		if changesData(request) {
+			applier.Apply(&apply.InternalRaftRequestWrapper{InternalRaftRequest: request}, membership.ApplyBoth)
+		}
 	}
 	return nil
+}
+
+// isV2 recognizes the v2 requests with which etcd 3.5 publishes members and versions. Their method follows their ID as
+// field 2, which no v3 request has.
+func isV2(request []byte) bool {
+	_, _, idLength := protowire.ConsumeField(request)
+	next, _, _ := protowire.ConsumeTag(request[max(idLength, 0):])
+	return next == 2
+}
+
+// changesData is false for a request about the old cluster's members, versions or logins.
+func changesData(r *pb.InternalRaftRequest) bool {
+	return r.ClusterVersionSet == nil && r.ClusterMemberAttrSet == nil && r.DowngradeInfoSet == nil && r.Authenticate == nil
 }
 
 // noRaft is a stub for the raft status that etcd puts into response headers, which a replay discards.

@@ -64,7 +64,7 @@ func rebuildDatabase(ctx context.Context, dataDir, path string) (Result, error) 
 	}
 	summary, err := database.Summarize(path, nil)
 	return Result{
-		Done: true, RaftTerm: log.last.Term, RaftIndex: log.last.Index,
+		Done: true, RaftTerm: log.last.GetTerm(), RaftIndex: log.last.GetIndex(),
 		Revision: summary.Revision, Hash: summary.Hash, Keys: summary.Keys, SizeBytes: summary.SizeBytes,
 		KMSPlugins: summary.KMSPlugins,
 	}, err

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -34,13 +35,13 @@ func TestMemberThatWasRemovedOrLostItsWALIsNoSurvivor(t *testing.T) {
 
 	member, err := readWAL(o.DataDir)
 	must(t, err)
-	removal, marshalErr := (&raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode, NodeID: member.memberID}).Marshal()
-	log, err := wal.Open(zap.NewNop(), datadir.ToWALDir(o.DataDir), walpb.Snapshot{})
+	removal, marshalErr := proto.Marshal(&raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &member.memberID})
+	log, err := wal.Open(zap.NewNop(), datadir.ToWALDir(o.DataDir), &walpb.Snapshot{})
 	must(t, marshalErr, err)
 	_, state, _, err := log.ReadAll()
 	must(t, err)
-	entry := raftpb.Entry{Type: raftpb.EntryConfChange, Term: member.last.Term, Index: member.last.Index + 1, Data: removal}
-	must(t, log.Save(state, []raftpb.Entry{entry}), log.Close())
+	entry := &raftpb.Entry{Type: raftpb.EntryConfChange.Enum(), Term: member.last.Term, Index: new(member.last.GetIndex() + 1), Data: removal}
+	must(t, log.Save(state, []*raftpb.Entry{entry}), log.Close())
 	wantRefusal("removed from its cluster")
 
 	must(t, os.RemoveAll(datadir.ToWALDir(o.DataDir)))

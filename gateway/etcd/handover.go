@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
@@ -86,9 +87,9 @@ func (h handover) missedEvents(ctx context.Context) ([]byte, error) {
 	defer cancel()
 	body, requests := io.Pipe()
 	context.AfterFunc(ctx, func() { body.Close() })
-	create := *h.request
+	create := proto.CloneOf(h.request)
 	create.Fragment = false
-	go watchWithProgress(requests, &create)
+	go watchWithProgress(requests, create)
 	response, err := h.target.Previous.Cluster.Send(ctx, h.method, h.caller, body)
 	if err != nil {
 		return nil, err
@@ -115,7 +116,7 @@ func readEventsUntil(responses io.Reader, last int64) (backlog []byte, err error
 			return nil, err
 		}
 		var response pb.WatchResponse
-		if err := response.Unmarshal(framed[wire.PrefixSize:]); err != nil {
+		if err := proto.Unmarshal(framed[wire.PrefixSize:], &response); err != nil {
 			return nil, err
 		}
 		if response.Canceled {

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/qos"
@@ -224,7 +225,7 @@ func (e *exchange) forwardMemberList(upstream io.Reader, prefix wire.Prefix) err
 		return err
 	}
 	var list pb.MemberListResponse
-	if err := list.Unmarshal(framed[wire.PrefixSize:]); err != nil {
+	if err := proto.Unmarshal(framed[wire.PrefixSize:], &list); err != nil {
 		return err
 	}
 	for _, m := range list.Members {

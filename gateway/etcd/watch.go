@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
@@ -43,7 +44,7 @@ func (c *call) watch() (http.Header, error) {
 
 func (w *watchStream) send(framed []byte) error {
 	var request pb.WatchRequest
-	if err := request.Unmarshal(framed[wire.PrefixSize:]); err != nil {
+	if err := proto.Unmarshal(framed[wire.PrefixSize:], &request); err != nil {
 		return status.Error(codes.InvalidArgument, "etcd gateway: the watch request is not valid protobuf")
 	}
 	switch {
@@ -133,7 +134,7 @@ func (w *watchStream) forwardResponse(upstream io.Reader, prefix wire.Prefix) er
 		return err
 	}
 	var response pb.WatchResponse
-	progress := response.Unmarshal(framed[wire.PrefixSize:]) == nil && response.WatchId == noWatch && !response.Created
+	progress := proto.Unmarshal(framed[wire.PrefixSize:], &response) == nil && response.WatchId == noWatch && !response.Created
 	if response.Created {
 		if backlog, found := w.backlogs.LoadAndDelete(response.WatchId); found {
 			framed = append(framed, backlog.([]byte)...)

@@ -190,7 +190,7 @@ func (f *File) read(path string) ([]byte, error) {
 func (f *File) loadMain() (c *config.Config, err error) {
 	read := func(text []byte) (err error) {
 		defer func() {
-			if recover() != nil { // Prometheus 3.14 panics on null items, as in "alertmanagers: [null]".
+			if recover() != nil { // Prometheus panics on null items, as in "alertmanagers: [null]".
 				err = errors.New("a list has an empty item: remove it or give it a value")
 			}
 		}()

@@ -10,7 +10,7 @@ import (
 	"io"
 	"time"
 
-	jsonv2 "github.com/go-json-experiment/json"
+	jsonv2 "encoding/json/v2"
 )
 
 // Reader reads a snapshot line by line.

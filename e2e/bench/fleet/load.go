@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/uuid"
+	"uuid"
+
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
 	appsv1 "k8s.io/api/apps/v1"
@@ -113,7 +114,7 @@ func (p *metaCluster) writeCopies(ctx context.Context, tenants int, storedObject
 		g.Go(func() error {
 			newUIDs := make([]string, len(uids))
 			for j := range newUIDs {
-				newUIDs[j] = uuid.NewString()
+				newUIDs[j] = uuid.NewV4().String()
 			}
 			var puts []clientv3.Op
 			for _, s := range storedObjects {

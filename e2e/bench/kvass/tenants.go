@@ -50,7 +50,7 @@ func (c fleetCost) shardMiB() float64 {
 // tenantCosts measures the generated jobs of 1,000 and 10,000 tenants.
 func tenantCosts(kvass string) ([]bench.Row, error) {
 	buildLog := filepath.Join(os.TempDir(), "bench-kvass-build.log")
-	prometheus, err := process.BuildComponent(context.Background(), component.Prometheus, "v3.14.0", buildLog)
+	prometheus, err := process.BuildComponent(context.Background(), component.Prometheus, "v3.16.0", buildLog)
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,7 @@ type etcdServer struct {
 	etcdserverpb.UnimplementedKVServer
 	etcdserverpb.UnimplementedClusterServer
 	etcdserverpb.UnimplementedMaintenanceServer
+	etcdserverpb.UnimplementedWatchServer
 
 	sim  *simulator
 	keys []*mvccpb.KeyValue

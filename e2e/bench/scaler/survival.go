@@ -47,7 +47,7 @@ func (b *benchmark) measureSurvival(ctx context.Context) ([]bench.Row, error) {
 
 func rowsOf(ours, theirs []stormResult, o options) []bench.Row {
 	how := fmt.Sprintf("mean of %d list storms, each until nothing of etcd and the API server was killed for %s, %s at most", o.storms, stablePeriod, o.limit)
-	rows := []bench.Row{bench.Plain("storms_survived_percent", "%", survived(ours), "of the same; VPA v1.7.3 in mode "+o.vpaMode+" with its defaults, but minReplicas 1, for an etcd of one member")}
+	rows := []bench.Row{bench.Plain("storms_survived_percent", "%", survived(ours), "of the same; VPA v1.8.1 in mode "+o.vpaMode+" with its defaults, but minReplicas 1, for an etcd of one member")}
 	if len(theirs) == 0 {
 		return append(rows, bench.Plain("storm_kills", "", mean(ours, exits), how), bench.Plain("storm_unavailable_seconds", "s", mean(ours, outage), how))
 	}

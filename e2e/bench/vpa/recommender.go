@@ -1,4 +1,4 @@
-// Package vpa drives the packages of the Vertical Pod Autoscaler v1.7.3 without an API server or a clock. The caller
+// Package vpa drives the packages of the Vertical Pod Autoscaler v1.8.1 without an API server or a clock. The caller
 // feeds the recommender and consults the updater's rule as often as VPA's loops would.
 package vpa
 

@@ -1,6 +1,6 @@
 module github.com/metapilot/metapilot/e2e/components/etcd
 
-go 1.26.8
+go 1.27.0
 
 require (
 	go.etcd.io/etcd/etcdctl/v3 v3.6.14

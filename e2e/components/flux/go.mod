@@ -1,6 +1,6 @@
 module github.com/metapilot/metapilot/e2e/components/flux
 
-go 1.26.8
+go 1.27.0
 
 // Versions that these controllers ask for and that module proxies may not have.
 replace github.com/fluxcd/pkg/chartutil => github.com/fluxcd/pkg/chartutil v1.27.2

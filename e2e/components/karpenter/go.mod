@@ -1,6 +1,6 @@
 module github.com/metapilot/metapilot/e2e/components/karpenter
 
-go 1.26.8
+go 1.27.0
 
 tool sigs.k8s.io/karpenter/kwok
 

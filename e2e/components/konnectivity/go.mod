@@ -1,12 +1,10 @@
 module github.com/metapilot/metapilot/e2e/components/konnectivity
 
-go 1.26.8
+go 1.27.0
 
 tool sigs.k8s.io/apiserver-network-proxy/cmd/server
 
 tool sigs.k8s.io/apiserver-network-proxy/cmd/agent
-
-require sigs.k8s.io/apiserver-network-proxy v0.36.0 // indirect
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect
@@ -68,6 +66,7 @@ require (
 	k8s.io/klog/v2 v2.140.0 // indirect
 	k8s.io/kube-openapi v0.0.0-20260317180543-43fb72c5454a // indirect
 	k8s.io/utils v0.0.0-20260626114624-be93311217bd // indirect
+	sigs.k8s.io/apiserver-network-proxy v0.36.0 // indirect
 	sigs.k8s.io/apiserver-network-proxy/konnectivity-client v0.35.0 // indirect
 	sigs.k8s.io/json v0.0.0-20250730193827-2d320260d730 // indirect
 	sigs.k8s.io/randfill v1.0.0 // indirect

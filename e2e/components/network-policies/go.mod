@@ -1,10 +1,11 @@
 module github.com/metapilot/metapilot/e2e/components/network-policies
 
-go 1.26.8
+go 1.27.0
 
-require sigs.k8s.io/kube-network-policies v0.7.0
-
-require k8s.io/client-go v0.36.5
+require (
+	k8s.io/client-go v0.36.5
+	sigs.k8s.io/kube-network-policies v0.7.0
+)
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect

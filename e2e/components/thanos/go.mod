@@ -1,6 +1,6 @@
 module github.com/metapilot/metapilot/e2e/components/thanos
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/thanos-io/thanos/cmd/thanos
 

@@ -1,7 +1,7 @@
 // Package component builds the programs that a meta cluster consists of from Go modules, or takes them from Debian, and makes images of them.
 //
-// Each component has a small module of its own below e2e/components. Those that the demo needs share their library versions with the
-// main module (hack/align-modules) and use the Makefile's compiler flags, so that common packages compile once. What has been built
+// Each component has a small module of its own below e2e/components. Those that the demo needs share their library versions
+// (hack/align-modules) and use the Makefile's compiler flags, so that common packages compile once. What has been built
 // is kept in a store outside the checkout under a hash of everything that went into it; nothing is built twice, by any checkout.
 package component
 
@@ -85,9 +85,6 @@ const (
 	NewestEtcdVersion = "v3.7.1"
 )
 
-// toolchains has the Go version for each module file that needs a later one than this repository.
-var toolchains = map[string]string{"v1.38.mod": "go1.27.3"}
-
 // SelectedVersion is DefaultVersion, unless METAPILOT_KUBERNETES names another for the meta cluster and its tenants.
 func SelectedVersion() string { return cmp.Or(os.Getenv("METAPILOT_KUBERNETES"), DefaultVersion) }
 
@@ -108,7 +105,7 @@ func All() []Component {
 		{Name: VolumeProvisioner, Version: "v1", Folder: VolumeProvisioner, Package: ".", Usually: "1 min"},
 		{Name: Workload, Version: "v1", Folder: Workload, Package: ".", Usually: "10 s"},
 		{Name: Pause, Version: "v1", Folder: Pause, Package: ".", Usually: "5 s"},
-		{Name: Helm, Version: "v4.2.4", Folder: Helm, Package: "helm.sh/helm/v4/cmd/helm", Usually: "2 min"},
+		{Name: Helm, Version: "v4.3.3", Folder: Helm, Package: "helm.sh/helm/v4/cmd/helm", Usually: "2 min"},
 		own(MasterOperator, "operators"),
 		own(ClusterScaler, "scaler"),
 		own(WorkloadRecommender, "recommender"),
@@ -125,8 +122,8 @@ func All() []Component {
 		{Name: VMAgent, Version: "debian", Packages: []string{"victoria-metrics", "libc6"}, Usually: "10 s"}, // 1.79 in Debian 12
 		{Name: HelmController, Version: "v1.6.0", Folder: Flux, Package: fluxcd + HelmController, Usually: "3 min"},
 		{Name: KustomizeController, Version: "v1.9.5", Folder: Flux, Package: fluxcd + KustomizeController, Usually: "4 min"},
-		prometheus(Prometheus, "v3.14.0"),
-		prometheus(Promtool, "v3.14.0"),
+		prometheus(Prometheus, "v3.16.0"),
+		prometheus(Promtool, "v3.16.0"),
 		{
 			Name: Thanos, Version: "v0.42.0", Folder: Thanos, Package: "github.com/thanos-io/thanos/cmd/thanos",
 			Tags: []string{"netgo", "slicelabels"}, Usually: "10 min",
@@ -145,7 +142,7 @@ func All() []Component {
 }
 
 // prometheus is a program of Prometheus without the web pages, and with the discoveries that kvass's tests have: the others would triple its build. The
-// version is that of the releases; the Go module's is v0.314.0.
+// version is that of the releases; the Go module's is v0.316.0.
 func prometheus(program, version string) Component {
 	return Component{
 		Name: program, Version: version, Folder: Prometheus, Package: "github.com/prometheus/prometheus/cmd/" + program,
@@ -173,7 +170,7 @@ func own(name string, rooms ...string) Component {
 // rival is a program of Kubernetes' Vertical Pod Autoscaler, which benches compare us with. Only they build it.
 func rival(name, program string) Component {
 	const programs = "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/"
-	return Component{Name: name, Version: "v1.7.3", Folder: VPA, Package: programs + program, Usually: "3 min"}
+	return Component{Name: name, Version: "v1.8.1", Folder: VPA, Package: programs + program, Usually: "3 min"}
 }
 
 func kubernetes(version, modFile string, tags []string, nodePrograms ...string) Component {

@@ -238,9 +238,6 @@ func (s Store) compile(ctx context.Context, c Component, output, log string) err
 	cmd.Dir = filepath.Join(s.Source, c.Folder)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-mod=readonly -buildvcs=false", "GOWORK=off", "GOTMPDIR="+filepath.Dir(output))
 	cmd.Env = append(cmd.Env, "GOGC=300") // the compiler trades memory for time
-	if toolchain := toolchains[c.ModFile]; toolchain != "" {
-		cmd.Env = append(cmd.Env, "GOTOOLCHAIN="+toolchain)
-	}
 	cmd.Stdout, cmd.Stderr = out, out
 	// A killed up takes the go command along; compilers that it had started end by themselves, and what they leave lies in the folder that
 	// removeUnfinished clears away.

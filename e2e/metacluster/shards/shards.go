@@ -25,7 +25,7 @@ import (
 )
 
 // prometheusVersion must support scrape_config_files, which old versions of Prometheus lack.
-const prometheusVersion = "v3.14.0"
+const prometheusVersion = "v3.16.0"
 
 // Names of the Helm releases of the kvass coordinator and of the Prometheus shards.
 const (

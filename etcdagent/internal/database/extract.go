@@ -8,6 +8,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 )
@@ -59,7 +60,7 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 // writeKeyAndCompactions writes e.Key as the last change of e.Revision, and records the compacted revisions.
 func (e Extraction) writeKeyAndCompactions(tx *bolt.Tx, compactions map[string]int64) error {
 	last := mvccpb.KeyValue{Key: e.Key, Value: e.Value, CreateRevision: e.Revision, ModRevision: e.Revision, Version: 1}
-	value, err := last.Marshal()
+	value, err := proto.Marshal(&last)
 	errs := []error{err, tx.Bucket(keyBucket).Put(revisionKey(e.Revision, math.MaxInt32), value)}
 	for key, revision := range compactions {
 		if revision > 0 {

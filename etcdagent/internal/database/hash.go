@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -36,7 +37,7 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 	var kms kmscheck.Collector
 	collect := func(_ int64, _, encoded []byte) {
 		var kv mvccpb.KeyValue
-		if bytes.Contains(encoded, []byte(kmsplugin.StoredPrefix)) && kv.Unmarshal(encoded) == nil { // Unmarshal copies.
+		if bytes.Contains(encoded, []byte(kmsplugin.StoredPrefix)) && proto.Unmarshal(encoded, &kv) == nil { // Unmarshal copies.
 			kms.Add(kv.Value)
 		}
 	}

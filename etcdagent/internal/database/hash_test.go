@@ -8,6 +8,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 )
 
 func TestSummaryHasOneSampleForEachCurrentKMSKey(t *testing.T) {
@@ -24,7 +25,7 @@ func TestSummaryHasOneSampleForEachCurrentKMSKey(t *testing.T) {
 		} {
 			const keyIDField = "\x12\x01"
 			value := "k8s:enc:kms:v2:" + write.plugin + "/key/secrets:" + keyIDField + write.keyID
-			encoded, encodeErr := (&mvccpb.KeyValue{Key: []byte(write.key), Value: []byte(value)}).Marshal()
+			encoded, encodeErr := proto.Marshal(&mvccpb.KeyValue{Key: []byte(write.key), Value: []byte(value)})
 			err = errors.Join(err, encodeErr, keys.Put(revisionKey(int64(i+2), 0), encoded))
 		}
 		return errors.Join(metaErr, err)

@@ -5,6 +5,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // CompactionKey is where kube-apiservers record the compacted revision. A running one panics if the key disappears.
@@ -31,7 +32,7 @@ func AddCompactionKey(path string, revision int64, kubernetes bool) error {
 		return err
 	}
 	kv := mvccpb.KeyValue{Key: []byte(CompactionKey), Value: []byte("0"), CreateRevision: revision, ModRevision: revision, Version: 1}
-	value, err := kv.Marshal()
+	value, err := proto.Marshal(&kv)
 	if err != nil {
 		return err
 	}

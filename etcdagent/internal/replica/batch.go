@@ -5,6 +5,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // These limits keep a transaction within etcd's defaults of 128 operations and 1.5 MiB. One operation is reserved for
@@ -29,7 +30,7 @@ type Batch struct {
 func (b *Batch) Fits(ops ...*pb.RequestOp) bool {
 	bytes := b.bytes
 	for _, op := range ops {
-		bytes += op.Size()
+		bytes += proto.Size(op)
 	}
 	return len(b.ops)+len(ops) <= MaxBatchOps && bytes <= maxBatchBytes
 }
@@ -42,7 +43,7 @@ func (b *Batch) Add(ctx context.Context, ops ...*pb.RequestOp) error {
 				return err
 			}
 		}
-		b.bytes += op.Size()
+		b.bytes += proto.Size(op)
 		if b.index == nil {
 			b.index = map[string]int{}
 		}

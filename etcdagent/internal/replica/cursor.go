@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -127,7 +128,7 @@ func (c *cursor) advance(response *pb.RangeResponse) {
 	if response.More {
 		first, last := response.Kvs[0].Key, response.Kvs[len(response.Kvs)-1].Key
 		c.request.Key = keyAfter(last)
-		c.request.Limit = max(1, min(c.request.Limit*pageBytes/int64(response.Size()), 8*c.request.Limit, maxPageKeys))
+		c.request.Limit = max(1, min(c.request.Limit*pageBytes/int64(proto.Size(response)), 8*c.request.Limit, maxPageKeys))
 		if shared := commonPrefix(first, last); response.Count > maxCountedKeys && len(shared) > len(c.prefix) {
 			c.prefix = shared
 		}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 // Limits of one range request. etcd limits a response only by its number of keys, so a scan starts with a small page
@@ -58,7 +59,7 @@ func Scan(ctx context.Context, c *clientv3.Client, r Range, visit func(*mvccpb.K
 			return nil
 		}
 		request.Key = append(page.Kvs[len(page.Kvs)-1].Key, 0)
-		request.Limit = max(1, min(maxPageKeys, request.Limit*2, request.Limit*targetPageBytes/int64(page.Size())))
+		request.Limit = max(1, min(maxPageKeys, request.Limit*2, request.Limit*targetPageBytes/int64(proto.Size(page))))
 	}
 }
 

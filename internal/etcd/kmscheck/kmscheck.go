@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/uuid"
+	"uuid"
+
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/proto"
@@ -87,7 +88,7 @@ func (s sample) decrypt(ctx context.Context, dir string) error {
 		return err
 	}
 	defer connection.Close()
-	request := &kmsapi.DecryptRequest{Uid: uuid.NewString(), KeyId: s.KeyID, Ciphertext: s.Ciphertext, Annotations: s.Annotations}
+	request := &kmsapi.DecryptRequest{Uid: uuid.NewV4().String(), KeyId: s.KeyID, Ciphertext: s.Ciphertext, Annotations: s.Annotations}
 	_, err = kmsapi.NewKeyManagementServiceClient(connection).Decrypt(ctx, request, grpc.WaitForReady(true))
 	return err
 }

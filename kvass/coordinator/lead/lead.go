@@ -5,7 +5,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // Term is one coordinator's period as the leader.
@@ -16,7 +16,7 @@ type Term struct {
 }
 
 func newTerm(epoch int64, raise func(ctx context.Context, epoch int64) error) *Term {
-	t := &Term{ID: uuid.NewString(), raise: raise}
+	t := &Term{ID: uuid.NewV4().String(), raise: raise}
 	t.epoch.Store(epoch)
 	return t
 }

@@ -9,6 +9,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -48,7 +49,7 @@ func readContent(ctx context.Context, file string, keys decrypter) (snapshotCont
 	return c, db.View(func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("key")).ForEach(func(revision, raw []byte) error {
 			var kv mvccpb.KeyValue
-			if err := kv.Unmarshal(raw); err != nil {
+			if err := proto.Unmarshal(raw, &kv); err != nil {
 				return err
 			}
 			key := string(kv.Key)

@@ -12,8 +12,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
 
 // ErrNoMember means that a request was not sent, because no member is connected.
@@ -86,7 +87,7 @@ func (c *Cluster) Send(ctx context.Context, method string, caller Caller, body i
 }
 
 // Call makes a request with the permissions of a client.
-func (c *Cluster) Call(ctx context.Context, method string, caller Caller, request, reply wire.Message) error {
+func (c *Cluster) Call(ctx context.Context, method string, caller Caller, request, reply proto.Message) error {
 	metadata := http.Header{}
 	for _, name := range []string{"Token", "Authorization"} {
 		if token := caller.Headers.Get(name); token != "" {
@@ -101,7 +102,7 @@ func (c *Cluster) Call(ctx context.Context, method string, caller Caller, reques
 }
 
 // CallAsGateway makes a request with the gateway's own credentials. It logs in each time, so it is for rare requests.
-func (c *Cluster) CallAsGateway(ctx context.Context, method string, request, reply wire.Message) error {
+func (c *Cluster) CallAsGateway(ctx context.Context, method string, request, reply proto.Message) error {
 	own, err := c.files.Load()
 	if err != nil {
 		return err

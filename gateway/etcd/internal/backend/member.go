@@ -15,6 +15,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
@@ -174,7 +175,7 @@ func (m *member) authenticate(ctx context.Context, t *transport, c *certs.Creden
 
 // call makes a unary gRPC request that the gateway itself has built. It modifies metadata.
 func (m *member) call(
-	ctx context.Context, t *transport, method string, metadata http.Header, request, reply wire.Message,
+	ctx context.Context, t *transport, method string, metadata http.Header, request, reply proto.Message,
 ) error {
 	metadata.Set("Content-Type", wire.ContentType)
 	metadata.Set("Te", "trailers")
@@ -200,7 +201,7 @@ func (m *member) call(
 	if err := wire.Error(trailers); err != nil {
 		return err
 	}
-	return reply.Unmarshal(body[min(len(body), wire.PrefixSize):])
+	return proto.Unmarshal(body[min(len(body), wire.PrefixSize):], reply)
 }
 
 // send starts a gRPC call, and returns once the member has sent its headers.

@@ -13,16 +13,11 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 // PrefixSize is the length of the header of each gRPC message: a compression flag and the message's length.
 const PrefixSize = 5
-
-// Message is a protobuf message of etcd's API.
-type Message interface {
-	Marshal() ([]byte, error)
-	Unmarshal([]byte) error
-}
 
 // Prefix is the header of a gRPC message.
 type Prefix [PrefixSize]byte
@@ -71,8 +66,8 @@ func Read(r io.Reader, limit int) ([]byte, error) {
 }
 
 // Frame encodes a message with its prefix.
-func Frame(m Message) []byte {
-	data, _ := m.Marshal() // etcd's messages have no field that could fail to encode.
+func Frame(m proto.Message) []byte {
+	data, _ := proto.Marshal(m) // It fails only for a string that is not UTF-8.
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(data))), data...)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 )
 
 func writtenKeys(txn *pb.TxnRequest) (keys []string) {
@@ -33,7 +34,7 @@ func FuzzParseFindsEveryWrite(f *testing.F) {
 		counter.Feed(message)
 		request, err := Parse("/etcdserverpb.KV/Txn", message)
 		var txn pb.TxnRequest
-		if err != nil || txn.Unmarshal(message) != nil {
+		if err != nil || proto.Unmarshal(message, &txn) != nil {
 			return
 		}
 		for _, key := range writtenKeys(&txn) {

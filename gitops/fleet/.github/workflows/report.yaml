@@ -10,7 +10,7 @@ jobs:
     - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
       with: {fetch-depth: 2} # the merge commit and its base
     - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
-      with: {go-version: "1.26"}
+      with: {go-version: "1.27"}
     - run: ci/install
       env: {METAPILOT_VERSION: "${{ vars.METAPILOT_VERSION }}", METAPILOT_MODULE: "${{ vars.METAPILOT_MODULE }}"}
     - run: ci/report HEAD^1 HEAD
