@@ -8,7 +8,6 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,7 +28,7 @@ func (p *expiringPages) List(_ context.Context, into client.ObjectList, options 
 	} else if !p.expired.Swap(true) {
 		return apierrors.NewResourceExpired("the continue token is too old")
 	}
-	list.Items = []v1alpha1.TenantCluster{{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}}
+	list.Items = []v1alpha1.TenantCluster{{Namespace: "fleet", Name: name}}
 	return nil
 }
 

@@ -45,7 +45,7 @@ func (r *renderer) valuesFiles(chart string) []string {
 
 // buildChartRoot renders a chart that nothing installs, and records its output as guessed.
 func (r *renderer) buildChartRoot(k root) (built build.Result) {
-	owner := &build.Object{Unstructured: &unstructured.Unstructured{}, Place: build.Place{File: path.Join(k.folder, "Chart.yaml")}, Entry: k.folder}
+	owner := &build.Object{Unstructured: &unstructured.Unstructured{}, File: path.Join(k.folder, "Chart.yaml"), Entry: k.folder}
 	owner.SetKind("chart")
 	owner.SetName(k.folder)
 	c, err := helm.Load(r.Repository, &r.Files, k.folder)

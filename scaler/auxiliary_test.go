@@ -86,7 +86,7 @@ func (w *world) serverWithSidecars(t *testing.T, tc *tenant, gateway, tunnel aux
 		return corev1.Container{Name: c.Container, Image: "example.org/sidecar", Resources: r, Env: env}
 	}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: tc.Status.Namespace, Name: "kube-apiserver-1", Labels: tc.apiServer.Labels},
+		Namespace: tc.Status.Namespace, Name: "kube-apiserver-1", Labels: tc.apiServer.Labels,
 		Spec: corev1.PodSpec{
 			NodeName: "node-1", InitContainers: []corev1.Container{sidecar(tunnel)},
 			Containers: []corev1.Container{
@@ -121,7 +121,7 @@ func (w *world) carriesOutFor(t *testing.T, tc *tenant, c auxiliary.Component, p
 func (w *world) awaitDebt(t *testing.T, component, want string) {
 	t.Helper()
 	eventually(t, func() string {
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "aux"}}
+		cs := &v1alpha1.ClusterScaler{Namespace: "default", Name: "aux"}
 		w.get(t, cs)
 		if !slices.ContainsFunc(cs.Status.Components, func(c v1alpha1.ScaledComponent) bool {
 			return c.Name == component && strings.Contains(c.RestartDebt, want) && (c.RestartDebt == "") == (want == "")

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -52,7 +51,7 @@ func endsABoost(t *testing.T, s *slowWorld) {
 }
 
 func boostsLeaveRoom(t *testing.T, s *slowWorld) {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "small"}}
+	node := &corev1.Node{Name: "small"}
 	node.Status.Allocatable = size("2", "64Gi", "64Gi").Requests
 	must(t, s.Create(t.Context(), node))
 	var tenants []*tenant
@@ -60,7 +59,7 @@ func boostsLeaveRoom(t *testing.T, s *slowWorld) {
 		tc := s.tenantOf(t, fmt.Sprint("crowded-", i))
 		old := tc.apiServer.DeepCopy()
 		s.remove(t, tc.apiServer)
-		tc.apiServer = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: old.Namespace, Name: "moved", Labels: old.Labels}, Spec: old.Spec}
+		tc.apiServer = &corev1.Pod{Namespace: old.Namespace, Name: "moved", Labels: old.Labels, Spec: old.Spec}
 		tc.apiServer.Spec.NodeName = node.Name
 		must(t, s.Create(t.Context(), tc.apiServer))
 		s.runs(t, tc.apiServer)
@@ -77,7 +76,7 @@ func boostsLeaveRoom(t *testing.T, s *slowWorld) {
 	s.tell(t, large.TenantCluster, func() { large.Status.Sizes[1].Size.Requests = quantities("1300m", "320Mi") })
 	s.awaitLent(t, 300, tenants...)
 
-	pending := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "pending"}}
+	pending := &corev1.Pod{Namespace: "default", Name: "pending"}
 	pending.Spec.Containers = []corev1.Container{{Name: "main", Image: "example.org/main", Resources: size("1600m", "1Gi", "1Gi")}}
 	must(t, s.Create(t.Context(), pending))
 	s.awaitLent(t, 0, tenants...)

@@ -75,8 +75,8 @@ func givesRequestsBack(t *testing.T, w *world) {
 	w.awaitLimit(t, tc, "etcd", "768Mi")
 	w.remove(t, tc.etcd)
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-homeless", Name: "etcd-0", Labels: tc.etcd.Labels},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "etcd", Image: "example.org/etcd", Resources: size("50m", "512Mi", "768Mi")}}},
+		Namespace: "tc-homeless", Name: "etcd-0", Labels: tc.etcd.Labels,
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "etcd", Image: "example.org/etcd", Resources: size("50m", "512Mi", "768Mi")}}},
 	}
 	must(t, w.Create(t.Context(), pod))
 	w.tellPending(t, pod, corev1.PodScheduled, corev1.ConditionFalse, corev1.PodReasonUnschedulable)

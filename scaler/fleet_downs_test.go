@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -68,8 +67,8 @@ func TestFleetScaleDownsOnAPIServer(t *testing.T) {
 // fleetPolicy sets the fleet's limits.
 func (s *slowWorld) fleetPolicy(t *testing.T, spec string) {
 	t.Helper()
-	must(t, client.IgnoreAlreadyExists(s.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}})))
-	p := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
+	must(t, client.IgnoreAlreadyExists(s.Create(t.Context(), &corev1.Namespace{Name: v1alpha1.SystemNamespace})))
+	p := &v1alpha1.ScalingPolicy{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}
 	must(t, client.IgnoreAlreadyExists(s.Create(t.Context(), p)))
 	s.edit(t, p, func() {
 		p.Spec.Fleet = &v1alpha1.FleetPolicy{}

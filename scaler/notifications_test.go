@@ -128,7 +128,7 @@ func (w *tellingWorld) writer(m ctrl.Manager, recorder events.EventRecorder) *fl
 	w.hours = clocktesting.NewFakeClock(w.hours.Now())
 	return &fleetreport.Writer{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Clock: w.hours, Recorder: recorder,
-		Lease:   &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "cluster-scaler"}},
+		Lease:   &coordinationv1.Lease{Namespace: "default", Name: "cluster-scaler"},
 		Options: fleetreport.ScheduleOptions{Schedule: "0 * * * *", Keep: 2},
 	}
 }
@@ -173,7 +173,7 @@ func tellsOfTheStatus(t *testing.T, w *tellingWorld) {
 	failing := w.centre.awaits(t, notify.ProbeFailing, "default/flooded", 1)
 	w.meter.shows("flooded", model.Probe{Unknown: "it was not asked yet"})
 	eventually(t, func() string {
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "flooded"}}
+		cs := &v1alpha1.ClusterScaler{Namespace: "default", Name: "flooded"}
 		if w.get(t, cs); cs.Status.Probe.State != v1alpha1.ProbeUnknown {
 			return "the status does not tell that nobody knows"
 		}
@@ -213,7 +213,7 @@ func (w *tellingWorld) awaitReport(t *testing.T, after time.Time) (found *v1alph
 func writesReports(t *testing.T, w *tellingWorld) {
 	long := metav1.NewTime(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
 	must(t, w.Create(t.Context(), &v1alpha1.FleetReport{ // of somebody else
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "fleet-2000-01-01-0000"}, Spec: v1alpha1.FleetReportSpec{From: long, To: long},
+		Namespace: "default", Name: "fleet-2000-01-01-0000", Spec: v1alpha1.FleetReportSpec{From: long, To: long},
 	}))
 	first := w.awaitReport(t, time.Now())
 	mustBe(t, "its name", "fleet-"+first.Spec.To.UTC().Format("2006-01-02-1504"), first.Name)

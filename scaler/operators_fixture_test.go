@@ -92,7 +92,7 @@ type controlPlane struct {
 func (w *world) controlPlaneOf(t *testing.T, o otheroperator.Operator, namespace string, r corev1.ResourceRequirements) *controlPlane {
 	t.Helper()
 	w.apply(t, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+", annotations: {team: a}}}")
-	owner := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "owner"}}
+	owner := &corev1.ConfigMap{Namespace: namespace, Name: "owner"}
 	must(t, w.Create(t.Context(), owner))
 	cp := &controlPlane{world: w, t: t, operator: o, namespace: namespace}
 	cp.workloads = o.Render(owner, corev1.Container{Image: "example.org/server", Resources: r})
@@ -203,7 +203,7 @@ func (cp *controlPlane) awaitAdmitted(container int, memory string) {
 func (cp *controlPlane) awaitNothingStored() {
 	cp.t.Helper()
 	cp.await("the namespace's metadata", "map[team:a] 1", func() any {
-		ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: cp.namespace}}
+		ns := &corev1.Namespace{Name: cp.namespace}
 		cp.get(cp.t, ns)
 		return fmt.Sprint(ns.Annotations, len(ns.Labels))
 	})

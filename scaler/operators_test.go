@@ -78,7 +78,7 @@ func followsExample(t *testing.T, w *world, o otheroperator.Operator) {
 		}
 	}
 
-	w.remove(t, &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: o.Name}})
+	w.remove(t, &v1alpha1.ScalingPolicy{Namespace: v1alpha1.SystemNamespace, Name: o.Name})
 	cp.await("the ClusterScaler", "", func() any { return cp.scaler().Name })
 	cp.awaitNothingStored()
 	cp.awaitRunning(0, 0, after)
@@ -192,7 +192,7 @@ func countsUnlabeledKill(t *testing.T, w *world) {
 	cp := w.controlPlaneOf(t, otheroperator.Kamaji, "unlabeled", declared())
 	pod := cp.pods[0]
 	must(t, w.Create(t.Context(), &corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: "probe"}, Reason: "Killing", Count: 1, LastTimestamp: metav1.Now(),
+		Namespace: pod.Namespace, Name: "probe", Reason: "Killing", Count: 1, LastTimestamp: metav1.Now(),
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: pod.Namespace, UID: pod.UID, FieldPath: "spec.containers{kube-apiserver}"},
 	}))
 	cp.discover()
@@ -220,7 +220,7 @@ func survivesBadDiscovery(t *testing.T, w *world) {
 	w.edit(t, cs, func() { cs.Spec.Mode.Up = v1alpha1.ModeOff })
 	cp.discover("component: deployment", "component: not valid")
 	cp.await("the policy's Stalled", "BadSelector", func() any {
-		p := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: cp.namespace, Name: "kamaji"}}
+		p := &v1alpha1.ScalingPolicy{Namespace: cp.namespace, Name: "kamaji"}
 		w.get(t, p)
 		return stalled(p.Status.Conditions)
 	})
@@ -236,7 +236,7 @@ func survivesBadDiscovery(t *testing.T, w *world) {
 
 // reportsMissingBinding removes the chart's ClusterRoleBinding, so it must be the last test that needs the scaler.
 func reportsMissingBinding(t *testing.T, w *world) {
-	w.remove(t, &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "metapilot:cluster-scaler-pods"}})
+	w.remove(t, &rbacv1.ClusterRoleBinding{Name: "metapilot:cluster-scaler-pods"})
 	cp := w.discoveredKamaji(t, "unbound", declared())
 	ready := func() *metav1.Condition {
 		return cmp.Or(apimeta.FindStatusCondition(cp.scaler().Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
@@ -263,7 +263,7 @@ func changesOnlyOwnMetadata(t *testing.T, w *world) {
 	for _, change := range []string{`"labels":{"a":"b"}`, `"annotations":{"a":"b"}`, `"finalizers":["example.org/a"]`} {
 		eventually(t, func() string {
 			patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{`+change+`}}`))
-			err := asScaler.Patch(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, patch, client.DryRunAll)
+			err := asScaler.Patch(t.Context(), &corev1.Namespace{Name: "default"}, patch, client.DryRunAll)
 			return differs(fmt.Sprintf("whether %s is denied (%v)", change, err), strings.Contains(fmt.Sprint(err), "the cluster-scaler may"), true)
 		})
 	}
@@ -276,7 +276,7 @@ func admitsWithoutScaler(t *testing.T, w *world) {
 		{Name: "sidecar", Image: "example.org/sidecar", RestartPolicy: new(corev1.ContainerRestartPolicyAlways)},
 	}
 	const unchanged = "256Mi/512Mi"
-	ns, cpu := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: cp.namespace}}, int64(0)
+	ns, cpu := &corev1.Namespace{Name: cp.namespace}, int64(0)
 	for value, want := range map[string]string{
 		"256Mi/512Mi -> 300Mi/1Gi": "300Mi/1Gi", "268435456/0.5Gi -> 1Gi/1Gi": "1Gi/1Gi",
 		"256Mi/400Mi -> 300Mi/1Gi": unchanged, "256Mi/0 -> 1Gi/0": unchanged, "0/0 -> 1Gi/2Gi": unchanged,

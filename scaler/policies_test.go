@@ -24,7 +24,7 @@ func TestPoliciesOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	w := newWorld(t, env.Config, clock.RealClock{})
-	must(t, w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}}))
+	must(t, w.Create(t.Context(), &corev1.Namespace{Name: v1alpha1.SystemNamespace}))
 	for _, test := range []struct {
 		says string
 		run  func(*testing.T, *world)
@@ -43,7 +43,7 @@ func TestPoliciesOnAPIServer(t *testing.T) {
 // policyOf makes a ScalingPolicy and removes it when the test ends.
 func (w *world) policyOf(t *testing.T, namespace, name, spec string) *v1alpha1.ScalingPolicy {
 	t.Helper()
-	p := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	p := &v1alpha1.ScalingPolicy{Namespace: namespace, Name: name}
 	must(t, yaml.UnmarshalStrict([]byte(spec), &p.Spec))
 	must(t, w.Create(t.Context(), p))
 	t.Cleanup(func() {
@@ -110,7 +110,7 @@ func takesExamples(t *testing.T, w *world) {
 		o := &unstructured.Unstructured{}
 		must(t, yaml.Unmarshal([]byte(example), &o.Object))
 		t.Run(o.GetName(), func(t *testing.T) {
-			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: o.GetNamespace()}}
+			namespace := &corev1.Namespace{Name: o.GetNamespace()}
 			must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), namespace)))
 			must(t, client.WithFieldValidation(w.Client, "Strict").Create(t.Context(), o))
 			defer w.remove(t, o)

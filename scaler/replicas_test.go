@@ -111,7 +111,7 @@ func ownsTheNumberAlone(t *testing.T, tc *v1alpha1.TenantCluster) {
 // respectsWhoScales checks that a manual increase applies at once, and that the status explains why it does not shrink.
 func (s *slowWorld) respectsWhoScales(t *testing.T, tc *tenant, pod *corev1.Pod) {
 	t.Helper()
-	scale := &autoscalingv1.Scale{ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: tc.Name}, Spec: autoscalingv1.ScaleSpec{Replicas: 5}}
+	scale := &autoscalingv1.Scale{Namespace: tc.Namespace, Name: tc.Name, Spec: autoscalingv1.ScaleSpec{Replicas: 5}}
 	must(t, s.SubResource("scale").Update(t.Context(), tc.TenantCluster, client.WithSubResourceBody(scale)))
 	s.calm(pod)
 	eventually(t, func() string {

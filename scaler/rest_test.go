@@ -7,7 +7,6 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -94,7 +93,7 @@ func (s *slowWorld) awaitRest(t *testing.T, tc *tenant) (reconciles int32) {
 // awaitUptime waits for the Lease, which is written in real time.
 func (s *slowWorld) awaitUptime(t *testing.T) {
 	t.Helper()
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "cluster-scaler-uptime"}}
+	lease := &coordinationv1.Lease{Namespace: "default", Name: "cluster-scaler-uptime"}
 	eventually(t, func() string {
 		err := s.Get(t.Context(), client.ObjectKeyFromObject(lease), lease)
 		if err != nil || !lease.Spec.RenewTime.Time.Equal(s.clock.Now()) {

@@ -142,5 +142,5 @@ func watches(m ctrl.Manager, mapper *enqueue.Mapper, checker *enqueue.Checker, i
 // policy returns the fleet policy that applies where no ScalingPolicy sets a value.
 func (b Budget) policy() fleet.Policy {
 	moves := v1alpha1.FleetBudget{Count: int32(b.Moves), Within: metav1.Duration{Duration: b.Within}}
-	return fleet.Defaults().With(&v1alpha1.FleetPolicy{FleetBudgets: v1alpha1.FleetBudgets{Moves: &moves}})
+	return fleet.Defaults().With(&v1alpha1.FleetPolicy{Moves: &moves})
 }

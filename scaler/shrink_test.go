@@ -57,8 +57,8 @@ const swift = "defaults: {scaleDown: {window: 20m, watch: 10m}, cooldown: {down:
 func (s *slowWorld) profile(t *testing.T, namespace, kind, name, container, cpu, memory string) *v1alpha1.WorkloadProfile {
 	t.Helper()
 	p := &v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: strings.ToLower(kind) + "-" + name},
-		Spec:       v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{Kind: kind, Name: name}},
+		Namespace: namespace, Name: strings.ToLower(kind) + "-" + name,
+		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{Kind: kind, Name: name}},
 	}
 	must(t, s.Create(t.Context(), p))
 	s.tell(t, p, func() {
@@ -226,7 +226,7 @@ func waitsForTheProbe(t *testing.T, s *slowWorld) {
 func (s *slowWorld) awaitProbe(t *testing.T, want v1alpha1.ProbeStatus) {
 	t.Helper()
 	eventually(t, func() string {
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "probed"}}
+		cs := &v1alpha1.ClusterScaler{Namespace: "default", Name: "probed"}
 		s.get(t, cs)
 		got := cs.Status.Probe
 		if got == nil || got.State != want.State || got.Says != want.Says || !got.Since.Equal(want.Since) {
@@ -280,8 +280,8 @@ func twoProfiles(t *testing.T, s *slowWorld) {
 	tc := s.tenantOf(t, "doubled")
 	s.profile(t, "tc-doubled", "Deployment", "kube-apiserver", "kube-apiserver", "20m", "200Mi")
 	other := &v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-doubled", Name: "another"},
-		Spec:       v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{Kind: "Deployment", Name: "kube-apiserver"}},
+		Namespace: "tc-doubled", Name: "another",
+		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{Kind: "Deployment", Name: "kube-apiserver"}},
 	}
 	must(t, s.Create(t.Context(), other))
 	s.scalerOf(t, "doubled", "{"+swift+"}")

@@ -46,7 +46,7 @@ func growsToTheFloor(t *testing.T, s *slowWorld) {
 	if r.Spec.Source != "size" || sizeWords(r.Spec.To) != "200m 320Mi/2Gi" {
 		t.Errorf("the record is %+v", r.Spec)
 	}
-	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "large"}}
+	cs := &v1alpha1.ClusterScaler{Namespace: "default", Name: "large"}
 	eventually(t, func() string {
 		s.get(t, cs)
 		if scale := cs.Status.Scale; scale == nil || scale.Nodes != 120 || scale.Pods != 3000 || scale.Objects != 39120 || scale.Requests != 10 {

@@ -17,7 +17,7 @@ import (
 func template(name string, r corev1.ResourceRequirements, env ...corev1.EnvVar) (corev1.PodTemplateSpec, *metav1.LabelSelector) {
 	labels := map[string]string{"app": name[:min(len(name), 63)]}
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels},
+		Labels: labels,
 		Spec: corev1.PodSpec{Containers: []corev1.Container{
 			{Name: "sidecar", Image: "example.org/sidecar", Resources: size("10m", "16Mi", "32Mi")}, {Name: "web", Image: "example.org/web", Resources: r, Env: env},
 		}},
@@ -27,7 +27,7 @@ func template(name string, r corev1.ResourceRequirements, env ...corev1.EnvVar) 
 func (w *world) deploymentOf(t *testing.T, name string, r corev1.ResourceRequirements, env ...corev1.EnvVar) *appsv1.Deployment {
 	t.Helper()
 	pods, selector := template(name, r, env...)
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}, Spec: appsv1.DeploymentSpec{Selector: selector, Template: pods}}
+	d := &appsv1.Deployment{Namespace: "default", Name: name, Spec: appsv1.DeploymentSpec{Selector: selector, Template: pods}}
 	must(t, w.Create(t.Context(), d))
 	return d
 }
@@ -138,7 +138,7 @@ func sizesAnotherContainer(t *testing.T, w *world) {
 func sizesAStatefulSet(t *testing.T, w *world) {
 	small := size("50m", "96Mi", "512Mi")
 	pods, selector := template("store", small)
-	s := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "store"}, Spec: appsv1.StatefulSetSpec{Selector: selector, Template: pods}}
+	s := &appsv1.StatefulSet{Namespace: "default", Name: "store", Spec: appsv1.StatefulSetSpec{Selector: selector, Template: pods}}
 	must(t, w.Create(t.Context(), s))
 	pod := w.podOfWorkload(t, "store", small)
 	w.scalerOf(t, "plain-store", "{workloads: [{kind: StatefulSet, name: store, container: web}]}")
@@ -312,7 +312,7 @@ func prunesWhatIsNotNamed(t *testing.T, w *world) {
 func workloadOfATenant(t *testing.T, w *world) {
 	pods, selector := template("kube-apiserver", size("50m", "96Mi", "512Mi"))
 	labels := map[string]string{v1alpha1.TenantLabel: "owner", v1alpha1.FleetLabel: "somewhere", v1alpha1.ComponentLabel: "kube-apiserver"}
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "kube-apiserver", Labels: labels}, Spec: appsv1.DeploymentSpec{Selector: selector, Template: pods}}
+	d := &appsv1.Deployment{Namespace: "default", Name: "kube-apiserver", Labels: labels, Spec: appsv1.DeploymentSpec{Selector: selector, Template: pods}}
 	must(t, w.Create(t.Context(), d))
 	pod := w.pod(t, "default", "kube-apiserver-0", labels, "web", size("50m", "96Mi", "512Mi"))
 	w.scalerOf(t, "mistaken-owner", `{workloads: [{kind: Deployment, name: kube-apiserver}]}`)

@@ -236,7 +236,7 @@ func newWorldWithoutScaler(t *testing.T, config *rest.Config, clock clock.Passiv
 // node is one with room for all.
 func (w *world) node(t *testing.T) {
 	t.Helper()
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-1"}}
+	node := &corev1.Node{Name: "node-1"}
 	must(t, w.Create(t.Context(), node))
 	w.tell(t, node, func() {
 		node.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi")}
@@ -426,7 +426,7 @@ func object(kind, name string) *unstructured.Unstructured {
 func (w *world) scalerOf(t *testing.T, name, spec string) *v1alpha1.ClusterScaler {
 	t.Helper()
 	w.make(t, "ClusterScaler", name, spec)
-	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+	cs := &v1alpha1.ClusterScaler{Namespace: "default", Name: name}
 	w.get(t, cs)
 	return cs
 }
@@ -481,10 +481,10 @@ func quantities(cpu, memory string) (q v1alpha1.Quantities) {
 func (w *world) tenantOf(t *testing.T, name string) *tenant {
 	t.Helper()
 	w.make(t, "TenantCluster", name, "{version: v1.36.3}")
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+	tc := &v1alpha1.TenantCluster{Namespace: "default", Name: name}
 	namespace := "tc-" + name
 	labels := map[string]string{v1alpha1.TenantLabel: name, v1alpha1.FleetLabel: "default"}
-	must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: labels}})))
+	must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), &corev1.Namespace{Name: namespace, Labels: labels})))
 	w.tell(t, tc, func() {
 		tc.Status.Namespace = namespace
 		tc.Status.Sizes = []v1alpha1.ComponentSize{
@@ -524,8 +524,8 @@ func (w *world) podOf(t *testing.T, tenant, component, name string, r corev1.Res
 func (w *world) pod(t *testing.T, namespace, name string, labels map[string]string, container string, r corev1.ResourceRequirements, env ...corev1.EnvVar) *corev1.Pod {
 	t.Helper()
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: labels},
-		Spec:       corev1.PodSpec{NodeName: "node-1", Containers: []corev1.Container{{Name: container, Image: "example.org/" + container, Resources: r, Env: env}}},
+		Namespace: namespace, Name: name, Labels: labels,
+		Spec: corev1.PodSpec{NodeName: "node-1", Containers: []corev1.Container{{Name: container, Image: "example.org/" + container, Resources: r, Env: env}}},
 	}
 	must(t, w.Create(t.Context(), pod))
 	w.runs(t, pod)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -20,9 +19,9 @@ func TestATenantIsProbedOnlyWithItsOwnCredentials(t *testing.T) {
 	}
 	labels := map[string]string{v1alpha1.TenantLabel: "owner", v1alpha1.FleetLabel: "fleet"}
 	cache := fake.NewClientBuilder().WithScheme(scheme).
-		WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tc-owner", Labels: labels}})
+		WithObjects(&corev1.Namespace{Name: "tc-owner", Labels: labels})
 	for name, namespace := range map[string]string{"owner": "tc-owner", "neighbor": "tc-owner", "new": ""} {
-		tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}
+		tc := &v1alpha1.TenantCluster{Namespace: "fleet", Name: name}
 		tc.Status.Namespace = namespace
 		cache.WithObjects(tc)
 	}

@@ -70,7 +70,7 @@ func (silent) GetAPIReader() client.Reader { return hanging{} }
 func (silent) GetCache() cache.Cache       { return oneTenant{} }
 func (s silent) GetConfig() *rest.Config {
 	return &rest.Config{
-		Host: "127.0.0.1:1", TLSClientConfig: rest.TLSClientConfig{CAData: s.authority},
+		Host: "127.0.0.1:1", CAData: s.authority,
 		WrapTransport: func(http.RoundTripper) http.RoundTripper { return hanging{} },
 	}
 }
@@ -92,7 +92,7 @@ func (hanging) Get(ctx context.Context, _ client.ObjectKey, _ client.Object, _ .
 type oneTenant struct{ cache.Cache }
 
 func (oneTenant) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
-	tc := v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one", UID: "1"}}
+	tc := v1alpha1.TenantCluster{Namespace: "default", Name: "one", UID: "1"}
 	tc.Status.Namespace = "tc-one-1"
 	tc.Spec.ControlPlaneEndpoint = &v1alpha1.Endpoint{Host: "127.0.0.1", Port: 1}
 	tc.Status.Initialization.ControlPlaneInitialized = true
@@ -163,14 +163,14 @@ func component() source.Component {
 	tenant := types.NamespacedName{Namespace: "default", Name: "one"}
 	return source.Component{Name: api, Container: api, Tenant: tenant, Home: "tc-one", Pods: []*corev1.Pod{
 		{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "tc-one", Name: "api-0", UID: "0"},
-			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: api}}},
+			Namespace: "tc-one", Name: "api-0", UID: "0",
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: api}}},
 			Status: corev1.PodStatus{PodIP: "127.0.0.1", ContainerStatuses: []corev1.ContainerStatus{{
 				Name: api, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}},
 				LastTerminationState: corev1.ContainerState{Terminated: killed},
 			}}},
 		},
-		{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-one", Name: "api-1", UID: "1"}},
+		{Namespace: "tc-one", Name: "api-1", UID: "1"},
 	}}
 }
 

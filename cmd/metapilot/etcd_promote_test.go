@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -18,7 +17,7 @@ import (
 
 // testPromote stands in for the controller, which operators/etcdmirror tests.
 func (f etcdFixture) testPromote(t *testing.T) {
-	m := &v1alpha1.EtcdMirror{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "dr"}, Spec: v1alpha1.EtcdMirrorSpec{
+	m := &v1alpha1.EtcdMirror{Namespace: "default", Name: "dr", Spec: v1alpha1.EtcdMirrorSpec{
 		Source: v1alpha1.EtcdClusterRef{Name: "meta"}, Target: v1alpha1.EtcdClusterRef{Name: "main"},
 	}}
 	if err := f.Create(t.Context(), m); err != nil {

@@ -159,8 +159,8 @@ func startEtcdFleet(t *testing.T) etcdFixture {
 		"KUBELET_PORT", kubelet(t, strings.TrimPrefix(member.ClientURL, "https://"))).Replace(etcdFleet))
 	for _, name := range []string{"main-client-ca", "main-peer-ca", "main-peer"} {
 		must(t, f.Create(t.Context(), &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name},
-			Data:       map[string][]byte{"tls.crt": f.main.CA.Cert, "tls.key": f.main.CA.Key},
+			Namespace: "default", Name: name,
+			Data: map[string][]byte{"tls.crt": f.main.CA.Cert, "tls.key": f.main.CA.Key},
 		}))
 	}
 	return f

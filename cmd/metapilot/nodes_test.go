@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -15,7 +14,7 @@ import (
 
 func testNodesCommands(t *testing.T, c client.Client, kubeconfig string) {
 	must(t, client.IgnoreAlreadyExists(c.Create(t.Context(),
-		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "default"}})))
+		&corev1.ServiceAccount{Namespace: "default", Name: "default"})))
 	cluster := nodetest.New("a1", "a2", "b1")
 	for _, node := range cluster.Nodes {
 		must(t, c.Create(t.Context(), node))

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -14,7 +13,7 @@ import (
 
 func testRotate(t *testing.T, c client.Client, kubeconfig string) {
 	create(t, c, "{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: demo, namespace: default}, spec: {version: v1.36.3}}")
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "default", Name: "demo"}
 	for _, step := range []struct{ phase, args, want string }{
 		{"", "status demo", "has had no rotation"},
 		{"", "start demo", "expected TENANT and one or more of ca,"},

@@ -97,7 +97,7 @@ status: {algorithm: peak-trend, conditions: [{type: Ready, status: "True", reaso
 func plant(t *testing.T, c client.Client) {
 	t.Helper()
 	for _, namespace := range []string{"fleet", v1alpha1.SystemNamespace} {
-		must(t, c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
+		must(t, c.Create(t.Context(), &corev1.Namespace{Name: namespace}))
 	}
 	create(t, c, planted)
 	known := learned.NewContainer()
@@ -106,8 +106,8 @@ func plant(t *testing.T, c client.Client) {
 		known.Add(at, learned.Memory, learned.Sample{Replica: "a", At: at, Amount: 300 << 20})
 	}
 	must(t, c.Create(t.Context(), &v1alpha1.WorkloadProfileCheckpoint{
-		ObjectMeta: metav1.ObjectMeta{Name: "kube-apiserver", Namespace: "fleet-shop"},
-		Spec:       v1alpha1.WorkloadProfileCheckpointSpec{Saved: metav1.Now(), Containers: []v1alpha1.ContainerCheckpoint{{Name: "kube-apiserver", State: known.Save()}}},
+		Name: "kube-apiserver", Namespace: "fleet-shop",
+		Spec: v1alpha1.WorkloadProfileCheckpointSpec{Saved: metav1.Now(), Containers: []v1alpha1.ContainerCheckpoint{{Name: "kube-apiserver", State: known.Save()}}},
 	}))
 }
 
@@ -206,7 +206,7 @@ func (measured) Used(context.Context, string, time.Time, time.Time, time.Duratio
 // What a snapshot reads and writes of a fleet is of the namespace that it is about, and at each time no more than goes with a page of ClusterScalers.
 func snapshotOfATeam(t *testing.T, c client.Client) {
 	t.Helper()
-	must(t, c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "others"}}))
+	must(t, c.Create(t.Context(), &corev1.Namespace{Name: "others"}))
 	create(t, c, others)
 	for name, tc := range map[string]struct {
 		namespace string

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -44,7 +43,7 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 	}
 	const namespace = "metapilot-system"
 	restricted := map[string]string{"pod-security.kubernetes.io/warn": "restricted"}
-	if err := c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: restricted}}); err != nil {
+	if err := c.Create(t.Context(), &corev1.Namespace{Name: namespace, Labels: restricted}); err != nil {
 		t.Fatal(err)
 	}
 	all, err := os.ReadFile("testdata/values/all.yaml")

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
@@ -116,7 +115,7 @@ func (s *runningSource) pressed(pod string) bool {
 
 // describe summarizes what the source knows about a pod.
 func (s *runningSource) describe(name, podName string) string {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: queriedNamespace, Name: podName, UID: types.UID(podName)}}
+	pod := &corev1.Pod{Namespace: queriedNamespace, Name: podName, UID: types.UID(podName)}
 	pod.Status.PodIP = "no address"
 	c := source.Component{Name: name, Container: name, Home: queriedNamespace, Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}
 	c.Tenant.Name = "demo"

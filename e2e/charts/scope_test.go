@@ -15,7 +15,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -53,7 +52,7 @@ func TestOperatorWithTheChartsRBAC(t *testing.T) {
 
 	f.install("{}")
 	f.startOperator(secretscope.Scope{})
-	f.awaitGone(&rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: before.Namespace, Name: bindingName}})
+	f.awaitGone(&rbacv1.RoleBinding{Namespace: before.Namespace, Name: bindingName})
 }
 
 func (f installation) operatorIsConfined() {
@@ -83,7 +82,7 @@ func (f installation) operatorIsConfined() {
 	f.onlyHarmlessPlaceholdersAreAdmitted(operator)
 	label := client.RawPatch("application/merge-patch+json",
 		[]byte(`{"metadata": {"labels": {"`+v1alpha1.FleetNamespaceLabel+`": "true"}}}`))
-	other := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "other"}}
+	other := &corev1.Namespace{Name: "other"}
 	f.must(wantError(operator.Patch(f.Context(), other, label), "not in other"))
 	f.must(wantError(operator.Delete(f.Context(), other), "not in other"))
 	f.must(wantError(operator.List(f.Context(), &corev1.SecretList{}), "cannot list resource"))
@@ -112,7 +111,7 @@ func wantError(err error, text string) error {
 }
 
 func (f installation) secretIsRepaired(namespace string) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "etcd-peer"}}
+	secret := &corev1.Secret{Namespace: namespace, Name: "etcd-peer"}
 	for range 2 { // The second deletion is seen through the watch.
 		f.must(f.admin.Delete(f.Context(), secret))
 		f.eventually(func() error { return f.get(secret) })
@@ -151,15 +150,15 @@ func (f installation) standaloneEtcdGetsCertificates() {
 	f.apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdCluster, metadata: {namespace: listed, name: locks},
   spec: {managed: {version: v3.6.8}}}`)
 	f.eventually(func() error {
-		return f.get(&appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "listed", Name: "locks"}})
+		return f.get(&appsv1.StatefulSet{Namespace: "listed", Name: "locks"})
 	})
 }
 
 // fleetNamespaceCanBeDeleted needs the RoleBindings of both namespaces to outlive the objects that they finalize.
 func (f installation) fleetNamespaceCanBeDeleted(tc *v1alpha1.TenantCluster) {
-	f.must(f.admin.Delete(f.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: tc.Namespace}}))
-	f.awaitGone(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: tc.Status.Namespace}})
-	f.awaitGone(&rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: bindingName}})
+	f.must(f.admin.Delete(f.Context(), &corev1.Namespace{Name: tc.Namespace}))
+	f.awaitGone(&corev1.Namespace{Name: tc.Status.Namespace})
+	f.awaitGone(&rbacv1.RoleBinding{Namespace: tc.Namespace, Name: bindingName})
 	f.awaitGone(tc)
 }
 
@@ -170,7 +169,7 @@ func tenantManifest(namespace, name, spec string) string {
 
 func (f installation) createTenant(namespace, name, spec string) *v1alpha1.TenantCluster {
 	f.apply(tenantManifest(namespace, name, spec))
-	return &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	return &v1alpha1.TenantCluster{Namespace: namespace, Name: name}
 }
 
 func (f installation) awaitEtcd(tc *v1alpha1.TenantCluster) *appsv1.StatefulSet {

@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -88,9 +87,9 @@ func (f installation) namespacesFollowTheTemplate() {
 		c.NamespaceQuota = corev1.ResourceList{"requests.cpu": resource.MustParse("8")}
 	})
 	name := f.awaitEtcd(tc).Namespace
-	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: "metapilot-template"}}
+	quota := &corev1.ResourceQuota{Namespace: name, Name: "metapilot-template"}
 	labels := func(want string) error {
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		namespace := &corev1.Namespace{Name: name}
 		if f.must(f.get(namespace)); namespace.Labels["team"] != want || namespace.Labels[v1alpha1.TenantLabel] != tc.Name {
 			return fmt.Errorf("the namespace has the labels %v", namespace.Labels)
 		}

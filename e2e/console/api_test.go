@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -117,7 +116,7 @@ func TestAPI(t *testing.T) {
 	t.Run("pages", func(t *testing.T) { pages(t, w, owner) })
 	t.Run("another operator's control plane", func(t *testing.T) { showsOtherOperator(t, w, owner) })
 	t.Run("revocation", func(t *testing.T) {
-		must(t, w.Delete(t.Context(), &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: "payments", Name: "viewer-viewer"}}))
+		must(t, w.Delete(t.Context(), &rbacv1.RoleBinding{Namespace: "payments", Name: "viewer-viewer"}))
 		viewer.await(t, "fleet", http.StatusForbidden)
 		viewer.await(t, "tenants/payments/checkout", http.StatusForbidden)
 	})
@@ -317,7 +316,7 @@ func enablesScaleDown(t *testing.T, w *world, owner user) {
 	must(t, json.Unmarshal([]byte(owner.get(t, "savings?group=payments", http.StatusOK)), &page))
 	patch, err := yaml.YAMLToJSON([]byte(page.Data.Items[0].Enable.Manifest))
 	must(t, err)
-	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "payments", Name: "invoices"}}
+	cs := &v1alpha1.ClusterScaler{Namespace: "payments", Name: "invoices"}
 	must(t, w.Patch(t.Context(), cs, client.RawPatch(types.MergePatchType, patch), client.FieldValidation("Strict")))
 	if c := cs.Spec.Components; len(c) != 2 || c[0].Bounds.Max.Memory.String() != "16Gi" ||
 		c[1].Name != "kube-apiserver" || c[1].Mode.Down != v1alpha1.ModeAuto {

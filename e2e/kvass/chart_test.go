@@ -1,6 +1,7 @@
 package kvass
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,9 +41,7 @@ func renderRegion(t *testing.T, values string) *region {
 		if err := yaml.Unmarshal([]byte(document+"\n"), &object); err != nil {
 			t.Fatal(err)
 		}
-		for key, text := range object.Data {
-			r.files[key] = text
-		}
+		maps.Copy(r.files, object.Data)
 		for _, c := range object.Spec.Template.Spec.Containers {
 			r.args[c.Name] = c.Args
 		}

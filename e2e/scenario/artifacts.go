@@ -77,7 +77,7 @@ func (s *Scenario) savePodLogs(ctx context.Context, folder string) {
 	if err != nil {
 		s.Logf("listing pods: %v", err)
 	}
-	for _, name := range strings.Fields(names) {
+	for name := range strings.FieldsSeq(names) {
 		for _, previousFlag := range []string{"--previous=false", "--previous=true"} {
 			out, err := s.TryKubectl(ctx, "logs", name, "--all-containers", "--prefix", previousFlag)
 			if err != nil {

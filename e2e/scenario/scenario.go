@@ -53,9 +53,7 @@ func New(t *testing.T) *Scenario {
 		return err == nil, fmt.Sprint(err)
 	})
 	namespace, err := client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{
-		ObjectMeta: metav1.ObjectMeta{
-			GenerateName: namespaceName(t.Name()) + "-", Labels: map[string]string{v1alpha1.FleetNamespaceLabel: "true"},
-		},
+		GenerateName: namespaceName(t.Name()) + "-", Labels: map[string]string{v1alpha1.FleetNamespaceLabel: "true"},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatalf("making the scenario's namespace: %v", err)

@@ -61,7 +61,7 @@ func (c *component) updateQueueEntry(o *model.Observed, p *model.Plan) {
 	}
 	saved := model.Amounts{CPU: o.Size.Requests.CPU - p.Lower.Requests.CPU, Memory: o.Size.Requests.Memory - p.Lower.Requests.Memory}
 	c.queued = &fleetqueue.Candidate{
-		Key: fleetqueue.Key{Component: c.name}, Group: c.group, Since: since, Saving: saved,
+		Component: c.name, Group: c.group, Since: since, Saving: saved,
 		Risk: fleetqueue.RiskOf(&fleetqueue.Step{Observed: o, To: p.Lower}).Points,
 	}
 }

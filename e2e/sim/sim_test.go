@@ -121,7 +121,7 @@ func TestReplicasScaleWithoutFlapping(t *testing.T) {
 }
 
 func TestSameSeedIsTheSameFleet(t *testing.T) {
-	config := Config{Seed: 7, Tenants: 2, Days: 1, Step: time.Minute, Worlds: Worlds{Crowded: true, Refusals: true, Restarts: true, Shrinks: true}}
+	config := Config{Seed: 7, Tenants: 2, Days: 1, Step: time.Minute, Crowded: true, Refusals: true, Restarts: true, Shrinks: true}
 	if a, b := Run(config), Run(config); !reflect.DeepEqual(a, b) {
 		t.Errorf("one run gave\n%+v, the other\n%+v", a, b)
 	}

@@ -33,7 +33,7 @@ func TestClusterThatWentBackOrWasReplacedIsNotAdmitted(t *testing.T) {
 	s.head.Timeline, s.head.Snapshot, s.head.ClusterID, s.head.Revision = "2", "2", "current", 100
 	catalog := &store.Catalog{}
 	for id, cluster := range map[string]string{"1": "replaced", "2": "current", "3": "restored"} {
-		manifest := format.Manifest{ID: id, Origin: format.Origin{ClusterID: cluster}}
+		manifest := format.Manifest{ID: id, ClusterID: cluster}
 		catalog.Snapshots = append(catalog.Snapshots, store.Snapshot{Manifest: manifest})
 	}
 	for mark, admitted := range map[replica.Mark]bool{

@@ -126,7 +126,7 @@ func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Ma
 	}
 	s.lastID = store.NextID(s.lastID)
 	return format.Manifest{
-		ID: s.lastID, Origin: s.origin, Position: format.Position{Revision: revision, Until: mark.Time},
+		ID: s.lastID, Origin: s.origin, Revision: revision, Until: mark.Time,
 		Time: received.Time, EtcdVersion: received.EtcdVersion, DatabaseBytes: received.Size,
 		KeyID: s.store.Keys.ID(),
 	}, nil

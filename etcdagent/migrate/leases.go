@@ -32,7 +32,7 @@ type leaseKeeper struct {
 }
 
 func newLeaseKeeper(source, target *replica.Member) *leaseKeeper {
-	return &leaseKeeper{LeaseCopier: replica.LeaseCopier{Target: target, TTL: source.LeaseTTL}, source: source}
+	return &leaseKeeper{Target: target, TTL: source.LeaseTTL, source: source}
 }
 
 // sync renews the target's leases and, with copyAllLeases, grants those that only the source has.

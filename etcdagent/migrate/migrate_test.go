@@ -12,7 +12,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -357,9 +356,9 @@ func TestImportedClustersWithPasswords(t *testing.T) {
 }
 
 func TestIdentify(t *testing.T) {
-	pod, err := (&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "a", GenerateName: "x", UID: "1"}}).Marshal()
+	pod, err := (&corev1.Pod{Namespace: "ns", Name: "a", GenerateName: "x", UID: "1"}).Marshal()
 	must(t, err)
-	envelope, err := (&runtime.Unknown{TypeMeta: runtime.TypeMeta{APIVersion: "v1", Kind: "Pod"}, Raw: pod}).Marshal()
+	envelope, err := (&runtime.Unknown{APIVersion: "v1", Kind: "Pod", Raw: pod}).Marshal()
 	must(t, err)
 	for _, c := range []struct{ path, value, want string }{
 		{"x/y", "k8s\x00" + string(envelope), "ns/a/1"},

@@ -15,7 +15,7 @@ import (
 const testBudget = 800
 
 func newReservation(user string, cached bool) *reservation {
-	return &reservation{listShape: listShape{family: family{resource: "r", cached: cached}}, principal: user, budget: testBudget}
+	return &reservation{resource: "r", cached: cached, principal: user, budget: testBudget}
 }
 
 // run serves a list as the gateway does, and reports whether its client got it.

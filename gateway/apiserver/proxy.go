@@ -176,8 +176,8 @@ func (x *exchange) handleError(w http.ResponseWriter, r *http.Request, err error
 // writeStatus responds with an error that Kubernetes clients understand.
 func writeStatus(w http.ResponseWriter, code int, reason metav1.StatusReason, message string, retryAfter time.Duration) {
 	status := metav1.Status{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Status"},
-		Status:   metav1.StatusFailure, Code: int32(code), Reason: reason, Message: message,
+		APIVersion: "v1", Kind: "Status",
+		Status: metav1.StatusFailure, Code: int32(code), Reason: reason, Message: message,
 	}
 	if retryAfter > 0 {
 		seconds := int((retryAfter + time.Second - 1) / time.Second)

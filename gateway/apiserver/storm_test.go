@@ -56,7 +56,7 @@ func TestScansRunOneAtATime(t *testing.T) {
 func TestSlowReadersScanDoesNotRunBesideAnother(t *testing.T) {
 	b := newBudgets()
 	start := func(user string) *reservation {
-		c := &reservation{listShape: listShape{family: family{resource: "events"}}, principal: user, budget: 32 << 20}
+		c := &reservation{resource: "events", principal: user, budget: 32 << 20}
 		b.enqueue(c)
 		return c
 	}

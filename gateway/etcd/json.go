@@ -21,7 +21,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
-	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
@@ -51,8 +50,8 @@ func newJSONAPI() (_ *jsonAPI, err error) {
 		listener: bufconn.Listen(smallMessage),
 		requests: semaphore.NewWeighted(maxJSONBytes), responses: semaphore.NewWeighted(maxJSONBytes),
 		handlers: runtime.NewServeMux(runtime.WithMarshalerOption(runtime.MIMEWildcard, &runtime.JSONPb{
-			MarshalOptions:   protojson.MarshalOptions{UseProtoNames: true},
-			UnmarshalOptions: protojson.UnmarshalOptions{DiscardUnknown: true},
+			UseProtoNames:  true,
+			DiscardUnknown: true,
 		})),
 	}
 	j.conn, err = grpc.NewClient("passthrough:///gateway",

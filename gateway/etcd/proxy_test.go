@@ -276,7 +276,7 @@ func TestKubeAPIServer(t *testing.T) {
 	ctx, core := f.ctx(), kubernetes.NewForConfigOrDie(env.Config).CoreV1()
 	rule := limitedBy(t, func() error {
 		_, err := core.Events("default").Create(ctx, &corev1.Event{
-			ObjectMeta: metav1.ObjectMeta{GenerateName: "e-"}, InvolvedObject: corev1.ObjectReference{Namespace: "default"},
+			GenerateName: "e-", InvolvedObject: corev1.ObjectReference{Namespace: "default"},
 		}, metav1.CreateOptions{})
 		return err
 	})
@@ -287,7 +287,7 @@ func TestKubeAPIServer(t *testing.T) {
 
 	f.stop()
 	f.start()
-	f.done(core.ConfigMaps("default").Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "after"}}, metav1.CreateOptions{}))
+	f.done(core.ConfigMaps("default").Create(ctx, &corev1.ConfigMap{Name: "after"}, metav1.CreateOptions{}))
 	fromCache := regexp.MustCompile(`consistent_read_total\{fallback="false",.*resource="configmaps",success="true"`)
 	etcdtest.Eventually(t, func(context.Context) error { // Lists fall back to etcd until the cache's watch has resumed.
 		f.done(f.Put(f.ctx(), "/other", "")) // Now the watch cache is fresh only after a progress notification.

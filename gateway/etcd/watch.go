@@ -37,7 +37,7 @@ type watchStream struct {
 }
 
 func (c *call) watch() (http.Header, error) {
-	w := &watchStream{duplex: duplex{call: c, table: c.router.Table()}}
+	w := &watchStream{call: c, table: c.router.Table()}
 	w.forward = w.forwardResponse
 	return w.run(w.send)
 }
@@ -63,7 +63,7 @@ func (w *watchStream) send(framed []byte) error {
 
 func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 	create := request.GetCreateRequest()
-	op := wire.Op{Kind: wire.Watch, Span: wire.Span{Key: create.Key, End: create.RangeEnd}}
+	op := wire.Op{Kind: wire.Watch, Key: create.Key, End: create.RangeEnd}
 	parsed := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}, Blocks: true}
 	target, err := w.admit(parsed)
 	// Check the table too: w.ctx is canceled only a moment after the table expires.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	clocktesting "k8s.io/utils/clock/testing"
@@ -116,8 +115,8 @@ func compareCredentials(t *testing.T, r release) []string {
 	c, tc, bundle := startMetaCluster(t), &v1alpha1.TenantCluster{}, r.read(t, tenantBundleFile)
 	c.create(tc, string(r.read(t, tenantFile)))
 	must(t, c.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: v1alpha1.RestoredCredentialsSecret(tc.Name)},
-		Data:       map[string][]byte{v1alpha1.CredentialsBundleKey: bundle},
+		Namespace: tc.Namespace, Name: v1alpha1.RestoredCredentialsSecret(tc.Name),
+		Data: map[string][]byte{v1alpha1.CredentialsBundleKey: bundle},
 	}))
 	next := c.awaitBundle(tc)
 	var stored struct{ Secrets map[string]map[string][]byte }

@@ -22,10 +22,10 @@ func newTransport(o Options, urlPassword string) (http.RoundTripper, error) {
 		}
 	}
 	c := config.HTTPClientConfig{
-		BearerTokenFile: o.TokenFile,
-		TLSConfig:       config.TLSConfig{CAFile: o.CAFile, CertFile: o.CertFile, KeyFile: o.KeyFile},
-		ProxyConfig:     config.ProxyConfig{ProxyFromEnvironment: true},
-		EnableHTTP2:     true,
+		BearerTokenFile:      o.TokenFile,
+		TLSConfig:            config.TLSConfig{CAFile: o.CAFile, CertFile: o.CertFile, KeyFile: o.KeyFile},
+		ProxyFromEnvironment: true,
+		EnableHTTP2:          true,
 	}
 	if o.Username != "" {
 		c.BasicAuth = &config.BasicAuth{

@@ -161,7 +161,7 @@ var syntaxHints = map[string]string{
 // validationError adds the file and line to an error about a value, and redacts possible secrets.
 func validationError(path string, d *document, err error, read func([]byte) error) error {
 	var all []error
-	for _, text := range strings.Split(strings.TrimPrefix(err.Error(), "yaml: unmarshal errors:\n"), "\n") {
+	for text := range strings.SplitSeq(strings.TrimPrefix(err.Error(), "yaml: unmarshal errors:\n"), "\n") {
 		found := linePattern.FindStringSubmatch(strings.TrimSpace(text))
 		if found == nil {
 			break

@@ -16,7 +16,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
 
-	"github.com/metapilot/metapilot/kvass/coordinator/shards"
 	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
 
@@ -29,7 +28,7 @@ func exported(t *testing.T) []labels.Labels {
 	m.reportUndiscovered([]string{"custom"}, nil)
 	m.reportConfig(&activeConfig{all: &jobfiles.Snapshot{}}, &View{})
 	now := time.Now()
-	m.report(&View{At: now}, &View{At: now.Add(time.Second), Leads: true, Shards: []Shard{{Shard: shards.Shard{Name: "a"}}}}, nil)
+	m.report(&View{At: now}, &View{At: now.Add(time.Second), Leads: true, Shards: []Shard{{Name: "a"}}}, nil)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

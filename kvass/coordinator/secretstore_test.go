@@ -52,7 +52,7 @@ func TestLastGoodConfigurationOutlivesThePod(t *testing.T) {
 		"small": {"", "saved"},
 		"large": {padding.String(), "current"}, // Only the main file fits into the Secret.
 	} {
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		secret := &corev1.Secret{Name: name}
 		if _, err := client.CoreV1().Secrets("default").Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,7 @@ func TestOrders(t *testing.T) {
 			d.MaybeScanArgs(t, name, field)
 		}
 		d.MaybeScanArgs(t, "leader", &o.Leader)
-		for _, line := range strings.Fields(d.Input) {
+		for line := range strings.FieldsSeq(d.Input) {
 			number := line[1]
 			key := wire.Key(number)
 			if line[0] == '-' {

@@ -33,7 +33,7 @@ type testShard struct {
 const includeTenants = "scrape_config_files: ['*.yml']\n"
 
 func newTestShard(t *testing.T) *testShard {
-	s := &testShard{T: t, Options: Options{Config: filepath.Join(t.TempDir(), "main"), Folder: t.TempDir(), Server: "http://127.0.0.1:1"}}
+	s := &testShard{T: t, Config: filepath.Join(t.TempDir(), "main"), Folder: t.TempDir(), Server: "http://127.0.0.1:1"}
 	s.write("main", includeTenants)
 	s.restart()
 	s.expect("")

@@ -152,7 +152,7 @@ func (s *strict) reload() {
 func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 	for _, vmagent := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			server := &strict{T: t, Options: Options{Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server"}, vmagent: vmagent}
+			server := &strict{T: t, Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server", vmagent: vmagent}
 			server.edit("a")
 			s := server.start()
 			s.reconcile(t.Context())
@@ -202,7 +202,7 @@ func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 func TestServerThatDoesNotStart(t *testing.T) {
 	for _, starts := range []bool{false, true} { // the sidecar once more
 		synctest.Test(t, func(t *testing.T) {
-			server := &strict{T: t, Options: Options{Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server"}}
+			server := &strict{T: t, Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server"}
 			server.edit("a")
 			server.start().reconcile(t.Context())
 			server.edit("bb")
@@ -252,7 +252,7 @@ func TestServerThatDoesNotStart(t *testing.T) {
 // TestJobsOfTheLastGoodConfiguration have their files of targets again when the server refuses another one.
 func TestJobsOfTheLastGoodConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := &strict{T: t, Options: Options{Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server"}, broken: true}
+		server := &strict{T: t, Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server", broken: true}
 		server.edit("a")
 		s := server.start()
 		order := &wire.Order{Epoch: 1, Generation: 1, Add: []wire.Target{{Key: 7, Job: "other", Labels: map[string]string{"__address__": "x:1"}}}}

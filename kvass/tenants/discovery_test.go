@@ -43,8 +43,8 @@ func createPods(t *testing.T, admin kubernetes.Interface, namespace string) {
 	} {
 		ports := []corev1.ContainerPort{{Name: "other", ContainerPort: 1}, {Name: p.port, ContainerPort: 2}}
 		pod, err := admin.CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("pod-", i), Labels: map[string]string{p.label: p.value}},
-			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "i"}, {Name: "b", Image: "i", Ports: ports}}},
+			Name: fmt.Sprint("pod-", i), Labels: map[string]string{p.label: p.value},
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "i"}, {Name: "b", Image: "i", Ports: ports}}},
 		}, metav1.CreateOptions{})
 		must(t, err)
 		pod.Status.Phase, pod.Status.PodIP = p.phase, p.ip

@@ -40,8 +40,8 @@ func secret(t *testing.T, home, tenant string) *corev1.Secret {
 		t.Fatal(err)
 	}
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: Secret, Namespace: home, Labels: map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: "fleet"}},
-		Type:       corev1.SecretTypeTLS, Data: map[string][]byte{"tls.crt": pair.Cert, "tls.key": pair.Key, "ca.crt": ca.Cert},
+		Name: Secret, Namespace: home, Labels: map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: "fleet"},
+		Type: corev1.SecretTypeTLS, Data: map[string][]byte{"tls.crt": pair.Cert, "tls.key": pair.Key, "ca.crt": ca.Cert},
 	}
 }
 
@@ -136,9 +136,9 @@ var rights = rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"sec
 // asReader is a client with these rights alone.
 func asReader(t *testing.T, env *testenv.Env, admin kubernetes.Interface) kubernetes.Interface {
 	t.Helper()
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "kvass"}, Rules: []rbacv1.PolicyRule{rights}}
+	role := &rbacv1.ClusterRole{Name: "kvass", Rules: []rbacv1.PolicyRule{rights}}
 	binding := &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "kvass"}, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "kvass"},
+		Name: "kvass", RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "kvass"},
 		Subjects: []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: "kvass"}},
 	}
 	_, err := admin.RbacV1().ClusterRoles().Create(t.Context(), role, metav1.CreateOptions{})
@@ -156,7 +156,7 @@ func asReader(t *testing.T, env *testenv.Env, admin kubernetes.Interface) kubern
 
 func create(t *testing.T, admin kubernetes.Interface, s *corev1.Secret) {
 	t.Helper()
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.Namespace}}
+	namespace := &corev1.Namespace{Name: s.Namespace}
 	_, err := admin.CoreV1().Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{})
 	if err == nil {
 		_, err = admin.CoreV1().Secrets(s.Namespace).Create(t.Context(), s, metav1.CreateOptions{})

@@ -162,7 +162,7 @@ func (f *fixture) checkSetupProblems() {
 	f.secret("s3", map[string]string{"accessKeyID": "a", "secretAccessKey": "b"})
 	f.await("Stalled", "PullSecretInvalid", "kube-system/registry")
 	must(f.t, f.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "registry"}, Type: corev1.SecretTypeDockerConfigJson,
+		Namespace: "kube-system", Name: "registry", Type: corev1.SecretTypeDockerConfigJson,
 		StringData: map[string]string{corev1.DockerConfigJsonKey: "{}"},
 	}))
 	f.await("Stalled", "ClusterUnavailable", "prod-client-ca")

@@ -133,10 +133,8 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state) error {
 func kmsCheckRestore(s *state) *v1alpha1.EtcdRestore {
 	b, pod := s.Backup, s.drillPod
 	return &v1alpha1.EtcdRestore{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: b.Namespace, Name: drillRole + "-" + agentrun.Digest(pod.UID), Labels: labels(b, drillRole),
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}},
-		},
+		Namespace: b.Namespace, Name: drillRole + "-" + agentrun.Digest(pod.UID), Labels: labels(b, drillRole),
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}},
 		Spec: v1alpha1.EtcdRestoreSpec{
 			ClusterRef: b.Spec.ClusterRef, DryRun: true, MemoryLimit: b.Spec.MemoryLimit,
 			Backup: &v1alpha1.RestoreFromBackup{Name: b.Name, Revision: s.Drill.Result.Revision},

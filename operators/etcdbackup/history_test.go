@@ -17,7 +17,7 @@ func TestHistoryLoss(t *testing.T) {
 	hour := func(n int64) time.Time { return time.Date(2026, 1, 1, int(n), 0, 0, 5e8, time.UTC) }
 	// In "3a", 3 is a snapshot's hour and revision, and a is its key.
 	snapshots := func(text string) (all []agentapi.StoredSnapshot) {
-		for _, s := range strings.Fields(text) {
+		for s := range strings.FieldsSeq(text) {
 			n := int64(s[0] - '0')
 			all = append(all, agentapi.StoredSnapshot{Time: hour(n), Revision: n, KeyID: s[1:]})
 		}

@@ -49,7 +49,7 @@ type state struct {
 }
 
 func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *state, err error) {
-	s = &state{Observed: plan.Observed{Now: r.Clock.Now(), Backup: b}}
+	s = &state{Now: r.Clock.Now(), Backup: b}
 	s.Request, _ = fluxmeta.ReconcileAnnotationValue(b.Annotations)
 	if s.Cluster, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, clusterKey(b)); err != nil {
 		return nil, err

@@ -15,7 +15,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -42,7 +41,7 @@ func TestController(t *testing.T) {
 			t.Parallel()
 			f := shared
 			f.t, f.key = t, client.ObjectKey{Namespace: name, Name: "a"}
-			f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
+			f.create(&corev1.Namespace{Name: name})
 			test(&f)
 		})
 	}
@@ -53,7 +52,7 @@ func TestRejectedJoin(t *testing.T) {
 	t.Parallel()
 	f := startController(t)
 	f.key = client.ObjectKey{Namespace: "join", Name: "a"}
-	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.key.Namespace}})
+	f.create(&corev1.Namespace{Name: f.key.Namespace})
 	testRejectedJoin(&f)
 }
 
@@ -181,7 +180,7 @@ func testTenant(f *fixture) {
 	f.create(&v1alpha1.EtcdCluster{ObjectMeta: f.objectMeta(), Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}})
 	f.patchStatus(tc, `{"namespace":"default"}`)
 	f.awaitReason(v1alpha1.StalledCondition, plan.InvalidReason, "namespace default lacks the tenant's labels")
-	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tc-a", Labels: labels}})
+	f.create(&corev1.Namespace{Name: "tc-a", Labels: labels})
 	w := f.newWorkload(etcdnames.ForTenant("tc-a"), labels, 1)
 	w.flags = append(w.flags, smallQuota)
 	f.patchStatus(tc, `{"namespace":"tc-a"}`)
@@ -220,7 +219,7 @@ func testTenant(f *fixture) {
 }
 
 func testVolumes(f *fixture) {
-	class := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: f.key.Namespace}, Provisioner: "example.org/disk"}
+	class := &storagev1.StorageClass{Name: f.key.Namespace, Provisioner: "example.org/disk"}
 	f.create(class)
 	w := f.startManaged(1)
 	c := w.etcd.Client(w.etcd.Members[0].ClientURL)
@@ -294,7 +293,7 @@ func testImported(f *fixture) {
 	f.patch(ec, `{"spec":{"imported":{"secretRef":{"name":"login"}}}}`)
 	f.awaitReason(v1alpha1.ReadyCondition, plan.PendingReason, "Secret imported/login")
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: f.key.Namespace, Name: "login"},
+		Namespace: f.key.Namespace, Name: "login",
 		StringData: map[string]string{"username": "root", "password": "wrong"},
 	}
 	f.create(secret)

@@ -17,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/config"
@@ -60,7 +59,7 @@ func startController(t *testing.T) fixture {
 	f := fixture{t: t, clock: &skewedClock{}, addresses: &sync.Map{}}
 	f.must(errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)))
 	m, err := ctrl.NewManager(env.Config, ctrl.Options{
-		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: ptr.To(true)},
+		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: new(true)},
 	})
 	f.must(err)
 	cache, err := etcdcache.New(m, nil)
@@ -73,7 +72,7 @@ func startController(t *testing.T) fixture {
 	f.must(r.SetupWithManager(m))
 	f.client, err = client.New(env.Config, client.Options{Scheme: scheme})
 	f.must(err)
-	f.create(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName, Labels: map[string]string{corev1.LabelTopologyZone: "zone-a"}}})
+	f.create(&corev1.Node{Name: nodeName, Labels: map[string]string{corev1.LabelTopologyZone: "zone-a"}})
 	stopped := make(chan error)
 	go func() { stopped <- m.Start(t.Context()) }()
 	t.Cleanup(func() { f.must(<-stopped) })

@@ -87,7 +87,7 @@ func (w *workload) meta(name string) metav1.ObjectMeta {
 }
 
 func (w *workload) podSpec() corev1.PodSpec {
-	join := &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: w.names.JoinConfigMap()}}
+	join := &corev1.ConfigMapEnvSource{Name: w.names.JoinConfigMap()}
 	return corev1.PodSpec{NodeName: nodeName, Containers: []corev1.Container{{
 		Name: etcdnames.Container, Image: "etcd", EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: join}},
 	}}}

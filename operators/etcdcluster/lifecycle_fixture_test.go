@@ -87,7 +87,7 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 	stopped := make(chan error)
 	go func() { stopped <- m.Start(t.Context()) }()
 	t.Cleanup(func() { f.must(<-stopped) })
-	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fleet}})
+	f.create(&corev1.Namespace{Name: fleet})
 	return f, k
 }
 
@@ -177,11 +177,11 @@ func (s *subject) awaitServing(members int32) {
 }
 
 func (s *subject) pod(i int32) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.names.Namespace, Name: s.names.PodName(i)}}
+	return &corev1.Pod{Namespace: s.names.Namespace, Name: s.names.PodName(i)}
 }
 
 func (s *subject) claim(i int32) *corev1.PersistentVolumeClaim {
-	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: s.names.Namespace, Name: s.names.ClaimName(i)}}
+	return &corev1.PersistentVolumeClaim{Namespace: s.names.Namespace, Name: s.names.ClaimName(i)}
 }
 
 func (s *subject) awaitGone(objects ...client.Object) {

@@ -72,7 +72,7 @@ var lifeCycle = []struct {
 		}
 	}},
 	{name: "deleted StatefulSet", start: func(s *subject) {
-		s.must(s.client.Delete(s.t.Context(), &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: s.names.Namespace, Name: s.names.Name}}))
+		s.must(s.client.Delete(s.t.Context(), &appsv1.StatefulSet{Namespace: s.names.Namespace, Name: s.names.Name}))
 	}, want: wantRecreated},
 	{name: "good flag", start: func(s *subject) {
 		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}`)

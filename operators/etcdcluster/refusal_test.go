@@ -17,7 +17,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -134,7 +133,7 @@ func (w *workload) makeFirstMemberLead() {
 func loseMemberAfterLateFailures(t *testing.T, namespace string, affected int) (*workload, *peerProxy) {
 	f := startController(t)
 	f.key = client.ObjectKey{Namespace: namespace, Name: "a"}
-	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	f.create(&corev1.Namespace{Name: namespace})
 	w := f.createManaged(3)
 	proxy := w.proxyPeers()
 	members := f.awaitRest("the first members", hasMembers("3/3")).Status.Members

@@ -267,7 +267,7 @@ func (f *fixture) createTenant(home string) (client.Object, *pki.Authority) {
 	ca, err := pki.NewAuthority("etcd", time.Now(), 1000*24*time.Hour)
 	must(f.t, err)
 	signer := &corev1.Secret{ObjectMeta: named(home, "etcd-client-ca"), Data: map[string][]byte{"tls.crt": ca.Cert, "tls.key": ca.Key}}
-	must(f.t, f.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: home, Labels: labels}}), f.Create(ctx, signer))
+	must(f.t, f.Create(ctx, &corev1.Namespace{Name: home, Labels: labels}), f.Create(ctx, signer))
 	return signer, ca
 }
 

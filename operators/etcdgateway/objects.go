@@ -136,7 +136,7 @@ func (g *gateway) podSpec(c Config, size corev1.ResourceRequirements) corev1.Pod
 
 func probe(path string) *corev1.Probe {
 	return &corev1.Probe{
-		ProbeHandler:   corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: path, Port: intstr.FromInt32(etcdnames.MetricsPort)}},
+		HTTPGet:        &corev1.HTTPGetAction{Path: path, Port: intstr.FromInt32(etcdnames.MetricsPort)},
 		TimeoutSeconds: 10,
 	}
 }
@@ -149,7 +149,7 @@ func (g *gateway) mount(pod *agentrun.Pod) []string {
 		}})
 	}
 	config := pod.Mount("config", path.Join(mountRoot, "config"), true, corev1.VolumeSource{
-		ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: g.name()}},
+		ConfigMap: &corev1.ConfigMapVolumeSource{Name: g.name()},
 	})
 	state := pod.Mount("state", "/var/lib/etcd-gateway", false, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	args := []string{

@@ -70,7 +70,7 @@ func (g *gateway) owns(o client.Object) bool {
 }
 
 func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, reader client.Reader) (*gateway, error) {
-	g := &gateway{Observed: plan.Observed{Now: r.Clock.Now(), Cluster: ec}}
+	g := &gateway{Now: r.Clock.Now(), Cluster: ec}
 	var err error
 	if g.target, err = etcdaccess.Resolve(ctx, r.Client, ec); err != nil {
 		return g, g.recordProblem(err)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
-	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
@@ -56,7 +55,7 @@ func (f *fixture) checkMissingTarget() {
 
 func TestReadyPodIsAvailableWhileTheGatewayCannotBeReconciled(t *testing.T) {
 	ec := &v1alpha1.EtcdCluster{ObjectMeta: named("default", "stuck")}
-	g := &gateway{Observed: plan.Observed{Cluster: ec, Routed: true, Problem: "the routes are of another etcd"}}
+	g := &gateway{Cluster: ec, Routed: true, Problem: "the routes are of another etcd"}
 	t.Cleanup(func() { gaugeSet.Forget(client.ObjectKeyFromObject(ec)) })
 	for want, ready := range []corev1.ConditionStatus{corev1.ConditionFalse, corev1.ConditionTrue} {
 		g.pods = []corev1.Pod{{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}}}}

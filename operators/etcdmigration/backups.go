@@ -65,10 +65,9 @@ func (r *Reconciler) observeCopy(ctx context.Context, s *state, wanted *v1alpha1
 
 // copyOf returns an EtcdBackup of the target that has the source's settings, and its own folder in the storage.
 func copyOf(b *v1alpha1.EtcdBackup, m *v1alpha1.EtcdMigration) *v1alpha1.EtcdBackup {
-	copied := &v1alpha1.EtcdBackup{Spec: *b.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
+	copied := &v1alpha1.EtcdBackup{Spec: *b.Spec.DeepCopy(),
 		Namespace: m.Namespace, Name: shortName(m.Spec.Target.Name, "-"+agentrun.Digest(b.Name, m.Spec.Target.Name)[:6]),
-		Annotations: map[string]string{copiedByAnnotation: string(m.UID)},
-	}}
+		Annotations: map[string]string{copiedByAnnotation: string(m.UID)}}
 	copied.Spec.ClusterRef = m.Spec.Target
 	if prefix := strings.TrimRight(b.Spec.Storage.Prefix, "/"); prefix != "" {
 		copied.Spec.Storage.Prefix = prefix + "-" + m.Spec.Target.Name

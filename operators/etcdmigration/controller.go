@@ -60,7 +60,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 func (r *Reconciler) reconcile(ctx context.Context, m *v1alpha1.EtcdMigration) (time.Duration, error) {
-	s := &state{Observed: plan.Observed{Migration: m}}
+	s := &state{Migration: m}
 	if plan.Done(m) {
 		return 0, r.report(ctx, s, plan.Plan{Status: m.Status})
 	}

@@ -68,7 +68,7 @@ func newFixture(t *testing.T) *fixture {
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, err)
 	restricted := map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
-	must(t, c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fleet, Labels: restricted}}))
+	must(t, c.Create(t.Context(), &corev1.Namespace{Name: fleet, Labels: restricted}))
 	f := &fixture{Client: c, t: t, config: env.Config}
 	f.node = &node{t: t, client: c, binaries: binaries, volumes: map[string]string{}, containers: map[types.UID]*container{}}
 	t.Cleanup(func() {

@@ -123,8 +123,8 @@ func (f *fixture) checkWaitsForTheTenant() {
 		f.Status().Patch(ctx, tc, client.RawPatch(types.MergePatchType, []byte(status))),
 		f.Create(ctx, &corev1.Namespace{ObjectMeta: home}),
 		f.Create(ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: home.Name, Name: "etcd-client-ca"},
-			Data:       map[string][]byte{"tls.crt": ca.Cert, "tls.key": ca.Key},
+			Namespace: home.Name, Name: "etcd-client-ca",
+			Data: map[string][]byte{"tls.crt": ca.Cert, "tls.key": ca.Key},
 		}),
 		f.Create(ctx, &v1alpha1.EtcdCluster{ObjectMeta: named("busy"), Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}}))
 	m := f.migrate("waiting", "{source: {name: busy}, target: {name: next}}")

@@ -68,11 +68,10 @@ func (s *state) placement() *v1alpha1.Placement {
 // agentArgs returns the agent's arguments for a role, and adds the volumes and ports that they refer to to the pod.
 func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
 	m := s.Migration
-	options := agentapi.MigrateOptions{Migration: agentapi.Migration{
+	options := agentapi.MigrateOptions{
 		ID: string(m.UID), Prefix: plan.Prefix(m),
 		Source: pod.MountCluster(secretName(m), s.secretData, agentrun.SourcePrefix, s.source.StableEndpoints()),
-		Target: pod.MountCluster(secretName(m), s.secretData, agentrun.TargetPrefix, s.target.StableEndpoints()),
-	}}
+		Target: pod.MountCluster(secretName(m), s.secretData, agentrun.TargetPrefix, s.target.StableEndpoints())}
 	switch role {
 	case plan.CleanupRole:
 		return agentapi.CleanupOptions{Migration: options.Migration, Defragment: true}.Args()

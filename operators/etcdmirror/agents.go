@@ -50,7 +50,7 @@ func (r *Reconciler) observeAgents(ctx context.Context, s *state) error {
 	}
 	polls.Wait()
 	if problem := agentrun.CreateProblem(s.deployment); problem.Reason != "" { // Reported as an agent without a pod.
-		s.Agents = append(s.Agents, plan.Agent{State: agentpod.State{Problem: problem}})
+		s.Agents = append(s.Agents, plan.Agent{Problem: problem})
 	}
 	return nil
 }

@@ -18,7 +18,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -103,7 +102,7 @@ func testLostStandby(f *fixture) {
 }
 
 func (f *fixture) checkRejectedPodsAreRetried(name string) {
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: f.mirror.Namespace, Name: name}}
+	d := &appsv1.Deployment{Namespace: f.mirror.Namespace, Name: name}
 	report := func(conditions string) {
 		patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"conditions": `+conditions+`}}`))
 		must(f.t, f.Status().Patch(f.t.Context(), d, patch))
@@ -161,7 +160,7 @@ func (f *fixture) learnerPod() *corev1.Pod {
 func testLearnerUnderQuota(f *fixture) {
 	t, ctx := f.t, f.t.Context()
 	before := f.startLearner()
-	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Name: "memory"}}
+	quota := &corev1.ResourceQuota{Name: "memory"}
 	must(t, f.Create(ctx, quota))
 	setQuota := func(hard, used string) { // There is no quota controller.
 		quota.Status.Hard = corev1.ResourceList{corev1.ResourceLimitsMemory: resource.MustParse(hard)}
@@ -210,7 +209,7 @@ func testLearnerUnderQuota(f *fixture) {
 		return nil
 	})
 	must(t, f.Create(ctx, &corev1.Event{ // The quota still counts the old pod when the StatefulSet controller creates the new one.
-		ObjectMeta: metav1.ObjectMeta{Name: "failed"}, InvolvedObject: corev1.ObjectReference{Namespace: set.Namespace, UID: set.UID},
+		Name: "failed", InvolvedObject: corev1.ObjectReference{Namespace: set.Namespace, UID: set.UID},
 		Reason: v1alpha1.FailedCreateReason, Message: "Create Pod dr-learner-0 in StatefulSet dr-learner failed: exceeded quota",
 	}))
 	f.await("dr", v1alpha1.FailedCreateReason, "Create Pod dr-learner-0")

@@ -13,7 +13,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -98,12 +97,12 @@ func (e *environment) newFixture(t *testing.T, namespace string) *fixture {
 	}
 	e.nodes.Store(namespace, f.node)
 	restricted := map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
-	must(t, e.client.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: restricted}}),
+	must(t, e.client.Create(t.Context(), &corev1.Namespace{Name: namespace, Labels: restricted}),
 		f.create("EtcdCluster", "prod", fmt.Sprintf(`{imported: {endpoints: [%q], allowMaintenance: true}}`, f.source.Endpoints()[0])),
 		f.create("EtcdCluster", "standby", `{managed: {version: `+etcdtest.Version(f.t)+`, members: 1, image: etcd, storage: {size: 1Gi}}}`),
 		f.Create(t.Context(), &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Name: "standby-client-ca"},
-			Data:       map[string][]byte{"tls.crt": f.target.CA.Cert, "tls.key": f.target.CA.Key},
+			Name: "standby-client-ca",
+			Data: map[string][]byte{"tls.crt": f.target.CA.Cert, "tls.key": f.target.CA.Key},
 		}))
 	f.recordIdentity()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))

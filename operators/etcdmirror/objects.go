@@ -73,8 +73,8 @@ func (s *state) mountAccess(pod *agentrun.Pod, prefix string) agentapi.Etcd {
 func (s *state) template(pod *agentrun.Pod) corev1.PodTemplateSpec {
 	hash := agentrun.Digest(pod.PodSpec, restartingData(s.secretData))
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels(s.Mirror), Annotations: map[string]string{etcdset.HashAnnotation: hash}},
-		Spec:       pod.PodSpec,
+		Labels: labels(s.Mirror), Annotations: map[string]string{etcdset.HashAnnotation: hash},
+		Spec: pod.PodSpec,
 	}
 }
 

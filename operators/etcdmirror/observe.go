@@ -65,7 +65,7 @@ func (s *state) claims() (all []claimed) {
 }
 
 func (r *Reconciler) observe(ctx context.Context, m *v1alpha1.EtcdMirror) (*state, error) {
-	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Mirror: m, Headroom: agentapi.MirrorHeadroom}}
+	s := &state{Now: r.Clock.Now(), Mirror: m, Headroom: agentapi.MirrorHeadroom}
 	s.Request, _ = fluxmeta.ReconcileAnnotationValue(m.Annotations)
 	steps := []func(context.Context, *state) error{r.observeClusters, r.observeObjects, r.observeAgents}
 	if m.Status.Phase != v1alpha1.MirrorPromoted && m.DeletionTimestamp == nil {

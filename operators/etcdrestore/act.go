@@ -151,7 +151,7 @@ func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
 
 func (r *Reconciler) deleteConfigMaps(ctx context.Context, s *state) error {
 	named := func(name string) *corev1.ConfigMap {
-		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name}}
+		return &corev1.ConfigMap{Namespace: s.Names.Namespace, Name: name}
 	}
 	return agentrun.Delete(ctx, r.Client, named(s.Names.BootstrapConfigMap()), named(s.Names.JoinConfigMap()))
 }

@@ -57,7 +57,7 @@ func (r *Reconciler) generateCAs(ctx context.Context, s *state) error {
 func (r *Reconciler) createCA(ctx context.Context, s *state, name string, ca pki.Pair) error {
 	labels := map[string]string{v1alpha1.EtcdClusterLabel: s.Cluster.Name, agentrun.NameLabel: "etcd"}
 	return agentrun.Create(ctx, r.Client, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name, Labels: labels}, Type: corev1.SecretTypeTLS,
+		Namespace: s.Names.Namespace, Name: name, Labels: labels, Type: corev1.SecretTypeTLS,
 		Data: map[string][]byte{corev1.TLSCertKey: ca.Cert, corev1.TLSPrivateKeyKey: ca.Key}, Immutable: new(true),
 	})
 }

@@ -197,7 +197,7 @@ func (f *fixture) create(objects ...client.Object) {
 // createNamespace enforces the restricted profile, so every agent pod is checked against it.
 func (f *fixture) createNamespace(name string, labels map[string]string) {
 	labels["pod-security.kubernetes.io/enforce"] = "restricted"
-	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}})
+	f.create(&corev1.Namespace{Name: name, Labels: labels})
 }
 
 func claim(namespace, name string) *corev1.PersistentVolumeClaim {

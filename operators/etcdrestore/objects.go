@@ -140,10 +140,9 @@ func newClaim(s *state, ordinal int32) (*corev1.PersistentVolumeClaim, error) {
 		return nil, fmt.Errorf("StatefulSet %s has no volume claim template %q", s.workload.Name, etcdnames.DataVolume)
 	}
 	template := templates[i].DeepCopy()
-	claim := &corev1.PersistentVolumeClaim{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{
+	claim := &corev1.PersistentVolumeClaim{Spec: template.Spec,
 		Namespace: s.Names.Namespace, Name: s.Names.ClaimName(ordinal), Annotations: template.Annotations,
-		Labels: labels.Merge(s.workload.Spec.Selector.MatchLabels, template.Labels),
-	}}
+		Labels: labels.Merge(s.workload.Spec.Selector.MatchLabels, template.Labels)}
 	if size := s.target.Storage.Size; size.Cmp(*claim.Spec.Resources.Requests.Storage()) > 0 {
 		claim.Spec.Resources.Requests[corev1.ResourceStorage] = size
 	}

@@ -60,7 +60,7 @@ type state struct {
 }
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
-	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
+	s := &state{Now: r.Clock.Now(), Restore: restore}
 	return s, agentrun.Observe(ctx, s,
 		r.observeCluster, r.observeTenant, r.observeServedTenant, r.observeOthers, r.observeOperations, r.observeWorkload,
 		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.findPreflight, r.observePreflight,
@@ -241,7 +241,7 @@ func (r *Reconciler) observeNode(ctx context.Context, s *state, i int32) (err er
 
 // lastPod stands for the pod of a stopped member, on the node that the EtcdCluster remembers.
 func (s *state) lastPod(i int32) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: s.Names.PodName(i)}}
+	pod := &corev1.Pod{Namespace: s.Names.Namespace, Name: s.Names.PodName(i)}
 	for _, m := range s.Cluster.Status.Members {
 		if m.Name == pod.Name && s.workload != nil {
 			pod.Spec.NodeName, pod.Spec.Tolerations = m.Node, s.workload.Spec.Template.Spec.Tolerations

@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -129,7 +128,7 @@ func (f fixture) reconcile(after time.Duration, group *unstructured.Unstructured
 // finishDrain does what the NodeOperation controller does with an empty node.
 func (f fixture) finishDrain(name string, node *unstructured.Unstructured) {
 	f.Helper()
-	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+	op := &v1alpha1.NodeOperation{Namespace: "default", Name: name}
 	f.patch(op, "status: {phase: Succeeded}")
 	if got := op.Spec.Nodes.Names; len(got) != 1 || got[0] != node.GetName() {
 		f.Fatalf("%s drains %v, want %s", name, got, node.GetName())
@@ -233,7 +232,7 @@ func testRollout(f fixture) {
 func testPlaceholders(f fixture) {
 	f.create(`{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: %s}, value: -9, preemptionPolicy: Never}`,
 		plan.PlaceholderPriorityClass)
-	f.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, "metadata: {labels: {pod-security.kubernetes.io/enforce: restricted}}")
+	f.patch(&corev1.Namespace{Name: "default"}, "metadata: {labels: {pod-security.kubernetes.io/enforce: restricted}}")
 	g := f.group("auto", "provider: {placeholders: {}}, headroom: {pods: 2, memory: 5Gi, gpus: 1}")
 	f.patch(g, "spec: {template: {gpu: {count: 1}}}")
 	wantPods := func(want int) {

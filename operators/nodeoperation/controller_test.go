@@ -13,7 +13,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -130,7 +129,7 @@ func (f fixture) end(pod *corev1.Pod) {
 }
 
 func (f fixture) operation(name, node string) *v1alpha1.NodeOperation {
-	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+	op := &v1alpha1.NodeOperation{Namespace: "default", Name: name}
 	op.Spec.Nodes.Names = []string{node}
 	return op
 }
@@ -141,7 +140,7 @@ func TestOnAnAPIServer(t *testing.T) {
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, err)
 	must(t, client.IgnoreAlreadyExists(c.Create(t.Context(),
-		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "default"}})))
+		&corev1.ServiceAccount{Namespace: "default", Name: "default"})))
 	cluster, f := nodetest.New("a1", "a2", "b1", "c1"), fixture{c, t, env}
 	for _, node := range cluster.Nodes {
 		f.create(node)

@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -43,7 +42,7 @@ func followedNode(_ context.Context, o client.Object) []reconcile.Request {
 	if o.GetLabels()[followerLabel] == "" || len(names) != 1 {
 		return nil
 	}
-	return []reconcile.Request{{NamespacedName: client.ObjectKey{Name: names[0]}}}
+	return []reconcile.Request{{Name: names[0]}}
 }
 
 // Reconcile creates a node's operation, and deletes it when the node is schedulable again, which cancels it. If the
@@ -83,9 +82,7 @@ func followerName(node string) string {
 
 func (f *Follower) operationFor(node *corev1.Node) *v1alpha1.NodeOperation {
 	return &v1alpha1.NodeOperation{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: f.Namespace, Name: followerName(node.Name), Labels: map[string]string{followerLabel: string(node.UID)},
-		},
+		Namespace: f.Namespace, Name: followerName(node.Name), Labels: map[string]string{followerLabel: string(node.UID)},
 		Spec: v1alpha1.NodeOperationSpec{
 			Mode: v1alpha1.NodeOperationFollow, Nodes: v1alpha1.NodeSelection{Names: []string{node.Name}},
 		},

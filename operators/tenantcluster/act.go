@@ -107,7 +107,7 @@ func (r *Reconciler) publishEndpoint(ctx context.Context, tc *v1alpha1.TenantClu
 
 func (r *Reconciler) deliverAPIGatewayRules(ctx context.Context, namespace string, steps plan.APIGatewaySteps) (changed bool, errs error) {
 	for _, name := range steps.Annotate {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+		pod := &corev1.Pod{Namespace: namespace, Name: name}
 		if err := r.meta().Annotate(ctx, pod, plan.APIGatewayRulesAnnotation, steps.Rules); err != nil {
 			errs = errors.Join(errs, fmt.Errorf("passing the API gateway's rules to pod %s: %w", name, err))
 		}

@@ -10,7 +10,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -105,7 +104,7 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 
 	// A user's higher limit wins over the decision.
 	h.patch(h.tc, `{"spec":{"apiGateway":{"memoryLimit":"1Gi"}}}`)
-	h.patch(&v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}, `{"spec":{"memoryLimit":"2Gi"}}`)
+	h.patch(&v1alpha1.EtcdBackup{Namespace: "default", Name: "nightly"}, `{"spec":{"memoryLimit":"2Gi"}}`)
 	h.awaitReportedLimits("api-gateway=1Gi/1Gi konnectivity-server=640Mi/256Mi etcd-gateway=640Mi/128Mi nightly-backup=2Gi/2Gi")
 
 	// An extra sidecar gets its size from the policy, and no GOMEMLIMIT.
@@ -116,14 +115,14 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 }
 
 func (h *hosted) addNodeGatewayAndBackup() {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}}
+	node := &corev1.Node{Name: "node"}
 	node.Status.Allocatable = corev1.ResourceList{"cpu": resource.MustParse("4"), "memory": resource.MustParse("8Gi")}
 	h.must(h.c.Create(h.Context(), node))
 	cluster := &v1alpha1.EtcdCluster{}
 	h.patchStatus("default", h.tc.Name, cluster, `{"identity":{"id":"id","clusterID":"a1"}}`)
 	h.patch(cluster, `{"spec":{"gateway":{}}}`)
 	h.must(h.c.Create(h.Context(), &v1alpha1.EtcdBackup{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"},
+		Namespace: "default", Name: "nightly",
 		Spec: v1alpha1.EtcdBackupSpec{
 			ClusterRef: v1alpha1.EtcdClusterRef{Name: h.tc.Name}, Storage: v1alpha1.BackupStorage{S3: &v1alpha1.S3Storage{Bucket: "etcd"}},
 		},

@@ -88,8 +88,8 @@ func (f *clusterAPIFixture) checkWaitingRestore() {
 	f.tc.Status.Namespace = "tenant-cp"
 	f.must(f.r.Client.Status().Update(f.Context(), f.tc))
 	ec := &v1alpha1.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: f.tc.Namespace, Name: f.tc.Name},
-		Spec:       v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
+		Namespace: f.tc.Namespace, Name: f.tc.Name,
+		Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
 	}
 	f.must(f.r.Client.Create(f.Context(), ec))
 	waiting := metav1.Condition{

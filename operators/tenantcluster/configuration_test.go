@@ -63,8 +63,8 @@ func filesAreCopied(t *testing.T, c client.Client) {
 	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "True FileMissing", "ConfigMap files does not exist in namespace default")
 
 	source := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: "files"},
-		Data:       map[string]string{"empty": ""}, BinaryData: map[string][]byte{"text": []byte("one")},
+		Namespace: tc.Namespace, Name: "files",
+		Data: map[string]string{"empty": ""}, BinaryData: map[string][]byte{"text": []byte("one")},
 	}
 	if err := c.Create(t.Context(), source); err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ func flagsCanBeRepeated(t *testing.T, c client.Client) {
 }
 
 func placementReachesPods(t *testing.T, c client.Client) {
-	class := &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "placed"}, Value: 1000}
+	class := &schedulingv1.PriorityClass{Name: "placed", Value: 1000}
 	if err := c.Create(t.Context(), class); err != nil {
 		t.Fatal(err)
 	}
@@ -109,8 +109,8 @@ func placementReachesPods(t *testing.T, c client.Client) {
 		t.Errorf("etcd-0 is not placed: %+v", s)
 	}
 	stateless := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "placed", Labels: map[string]string{"pod-template-hash": "a"}},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "example.org/a"}}},
+		Namespace: "default", Name: "placed", Labels: map[string]string{"pod-template-hash": "a"},
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "example.org/a"}}},
 	}
 	plan.Spread(tc, &stateless.Spec, map[string]string{"app": "a"}, false)
 	if err := c.Create(t.Context(), stateless, client.DryRunAll); err != nil {

@@ -7,7 +7,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -83,8 +82,8 @@ func dedicatedSetSurvives(t *testing.T, c client.Client) {
 	}
 
 	for _, workload := range []client.Object{
-		&appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: old.home, Name: plan.APIServer}},
-		&appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: old.home, Name: "etcd-events"}},
+		&appsv1.Deployment{Namespace: old.home, Name: plan.APIServer},
+		&appsv1.StatefulSet{Namespace: old.home, Name: "etcd-events"},
 	} { // Only the volume is left to show what the tenant had.
 		old.must(c.Delete(t.Context(), workload))
 	}

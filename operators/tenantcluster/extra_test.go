@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -48,7 +47,7 @@ func runsExtraComponents(t *testing.T, c client.WithWatch) {
 		"healthCheck":{"port":10258},"files":[{"path":"/etc/cloud.conf","secret":{"name":"cloud","key":"conf"}}]}]}`)
 	f.stalls(v1alpha1.FileMissingReason, "spec.extraComponents[ccm].files: Secret cloud does not exist")
 	f.must(c.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "cloud"}, StringData: map[string]string{"conf": "token"},
+		Namespace: "default", Name: "cloud", StringData: map[string]string{"conf": "token"},
 	}))
 	f.settle()
 	if got := string(f.pods["extra-ccm-1"].files["extra-ccm-files"]["file-0"]); got != "token" || f.kindsMentioning("extra-ccm") != 6 {

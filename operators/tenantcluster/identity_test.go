@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -27,8 +26,8 @@ type hosted struct {
 
 func submitTenant(t *testing.T, c client.Client, fleet, name string, spec map[string]any) *hosted {
 	t.Helper()
-	h := &hosted{T: t, c: c, tc: &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: fleet, Name: name}}}
-	h.must(client.IgnoreAlreadyExists(c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fleet}})))
+	h := &hosted{T: t, c: c, tc: &v1alpha1.TenantCluster{Namespace: fleet, Name: name}}
+	h.must(client.IgnoreAlreadyExists(c.Create(t.Context(), &corev1.Namespace{Name: fleet})))
 	manifest := minimal(name)
 	manifest.SetNamespace(fleet)
 	overlay(manifest.Object, map[string]any{"spec": spec})
@@ -204,7 +203,7 @@ func foreignNamespaceIsRefused(t *testing.T, c client.Client) {
 func lostNamespaceIsRebuilt(t *testing.T, c client.Client) {
 	h := initializedTenant(t, c, "lost", nil)
 	caKey, kubeconfig, bundle := h.caKey(), h.kubeconfig(), h.bundle()
-	h.must(c.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: h.home}}))
+	h.must(c.Delete(t.Context(), &corev1.Namespace{Name: h.home}))
 	h.awaitStalled("True NamespaceLost", "EtcdRestore")
 	h.handOver(bundle[:len(bundle)/2])
 	h.awaitStalled("True RestoredCredentialsRejected", "not a credentials bundle")
@@ -254,7 +253,7 @@ func lostCredentialsAreNotReplaced(t *testing.T, c client.Client) {
 	caKey, kubeconfig, recorded := h.caKey(), h.kubeconfig(), h.tc.Spec.Identity.Credentials[plan.CA]
 
 	// While the namespace is not labeled as the tenant's, the operator leaves it alone, as if it were down.
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: h.home}}
+	ns := &corev1.Namespace{Name: h.home}
 	lose := func(secrets ...string) {
 		h.patch(ns, `{"metadata":{"labels":{"`+v1alpha1.FleetLabel+`":"elsewhere"}}}`)
 		h.awaitStalled("True NamespaceNotOwned")
@@ -312,7 +311,7 @@ func deletionWaitsForBackup(t *testing.T, c client.Client) {
 	h.must(c.Delete(t.Context(), h.tc))
 	h.awaitStalled("True FinalBackupFailed", "no EtcdBackup")
 	backup := &v1alpha1.EtcdBackup{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "saved"},
+		Namespace: "default", Name: "saved",
 		Spec: v1alpha1.EtcdBackupSpec{
 			ClusterRef: v1alpha1.EtcdClusterRef{Name: "saved"},
 			Storage:    v1alpha1.BackupStorage{Volume: &v1alpha1.VolumeStorage{ClaimName: "backups"}},

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -45,8 +44,8 @@ func pullSecretsAreCopied(t *testing.T, c client.Client) {
 
 	const credentials = `{"auths":{"registry.example":{}}}`
 	err := c.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: "registry"},
-		Type:       corev1.SecretTypeDockerConfigJson, StringData: map[string]string{corev1.DockerConfigJsonKey: credentials},
+		Namespace: tc.Namespace, Name: "registry",
+		Type: corev1.SecretTypeDockerConfigJson, StringData: map[string]string{corev1.DockerConfigJsonKey: credentials},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +73,7 @@ func pullSecretsAreCopied(t *testing.T, c client.Client) {
 func refusedPodsAreReported(t *testing.T, c client.Client) {
 	tc, namespace := create(t, c)
 	limits := &corev1.LimitRange{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "small"},
+		Namespace: namespace, Name: "small",
 		Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{
 			Type: corev1.LimitTypeContainer, Max: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("100Mi")},
 		}}},
@@ -82,7 +81,7 @@ func refusedPodsAreReported(t *testing.T, c client.Client) {
 	if err := c.Create(t.Context(), limits); err != nil {
 		t.Fatal(err)
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "etcd-0"}}
+	pod := &corev1.Pod{Namespace: namespace, Name: "etcd-0"}
 	eventually(t, func() string { // admission learns of the LimitRange from a cache
 		if err := c.Delete(t.Context(), pod); err == nil {
 			return "etcd-0 is still being created"
@@ -102,7 +101,7 @@ func refusedPodsAreReported(t *testing.T, c client.Client) {
 func refusedObjectsAreReported(t *testing.T, c client.Client) {
 	tc, namespace := create(t, c)
 	hard := corev1.ResourceList{corev1.ResourceServices: resource.MustParse("1")}
-	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "services"}, Spec: corev1.ResourceQuotaSpec{Hard: hard}}
+	quota := &corev1.ResourceQuota{Namespace: namespace, Name: "services", Spec: corev1.ResourceQuotaSpec{Hard: hard}}
 	if err := c.Create(t.Context(), quota); err != nil {
 		t.Fatal(err)
 	}
@@ -111,14 +110,14 @@ func refusedObjectsAreReported(t *testing.T, c client.Client) {
 			return fmt.Sprint("the quota is not in effect: ", err)
 		}
 		probe := &corev1.Service{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "probe"}, Spec: corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
+			Namespace: namespace, Name: "probe", Spec: corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
 		}
 		if err := c.Create(t.Context(), probe, client.DryRunAll); err == nil {
 			return "admission does not know the quota yet"
 		}
 		return ""
 	})
-	if err := c.Delete(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "etcd"}}); err != nil {
+	if err := c.Delete(t.Context(), &corev1.Service{Namespace: namespace, Name: "etcd"}); err != nil {
 		t.Fatal(err)
 	}
 	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "True ObjectRefused", "exceeded quota: services")

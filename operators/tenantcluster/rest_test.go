@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -66,8 +65,8 @@ type restFixture struct {
 }
 
 func newRestFixture(t *testing.T, c client.WithWatch, name string) restFixture {
-	pullSecret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name + "-pull"}}
-	file := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}, StringData: map[string]string{"a": "1"}}
+	pullSecret := &corev1.Secret{Namespace: "default", Name: name + "-pull"}
+	file := &corev1.Secret{Namespace: "default", Name: name, StringData: map[string]string{"a": "1"}}
 	spec := fmt.Sprintf("{version: v1.36.3, networkPolicy: {}, scheduler: {files: [{path: /etc/a, secret: {name: %s, key: a}}]}}", name)
 	f := restFixture{newRotationFixture(t, c, name, spec), &readRecorder{}, file, pullSecret}
 	f.must(errors.Join(c.Create(t.Context(), file), c.Create(t.Context(), pullSecret)))
@@ -153,7 +152,7 @@ func checkRepeatsTheProbe(t *testing.T, c client.WithWatch) {
 	f := newRestFixture(t, c, "probed")
 	f.lose(plan.CA)
 	check := f.rest(plan.Observed{Now: f.clock.Now(), Tenant: f.tc})
-	f.must(c.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.tc.Status.Namespace, Name: plan.CA}}))
+	f.must(c.Create(t.Context(), &corev1.Secret{Namespace: f.tc.Status.Namespace, Name: plan.CA}))
 	if check(t.Context()) {
 		t.Error("the check has missed that the probe fails for another reason")
 	}

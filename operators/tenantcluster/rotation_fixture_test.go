@@ -52,7 +52,7 @@ type startedPod struct {
 func newRotationFixture(t *testing.T, c client.WithWatch, name, spec string) *rotationFixture {
 	f := &rotationFixture{
 		t: t, c: c, clock: clocktesting.NewFakeClock(time.Now()), pods: map[string]startedPod{}, check: func() {},
-		tc: &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}},
+		tc: &v1alpha1.TenantCluster{Namespace: "default", Name: name},
 	}
 	f.r = &Reconciler{Client: f.killable(), Direct: c, Clock: f.clock, Recorder: &events.FakeRecorder{}}
 	f.r.Config = plan.Config{Images: plan.Images{Repository: "registry.k8s.io"}, SizeInTemplate: true}
@@ -148,7 +148,7 @@ func (f *rotationFixture) reconcile(ctx context.Context) error {
 	p := plan.Decide(obs.Observed, r.Config) // It includes the steps that the controller of the EtcdCluster would take.
 	p.EtcdClusters = []*v1alpha1.EtcdCluster{p.EtcdCluster}
 	if p.Restart != nil {
-		p.Unwanted = append(p.Unwanted, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod}})
+		p.Unwanted = append(p.Unwanted, &corev1.Pod{Namespace: p.Namespace, Name: p.Restart.Pod})
 	}
 	if _, err := r.act(ctx, f.tc, obs.vault, p); err != nil {
 		return err
@@ -180,7 +180,7 @@ func (f *rotationFixture) rollOut(d *appsv1.Deployment) {
 	for i := range n {
 		name := fmt.Sprint(d.Name, "-", i)
 		if status.UpdatedReplicas++; f.pods[name].hash != hash {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: d.Namespace, Name: name}}
+			pod := &corev1.Pod{Namespace: d.Namespace, Name: name}
 			f.must(client.IgnoreNotFound(f.c.Delete(f.t.Context(), pod)))
 			f.startPod(name, d.Name, d.Spec.Template)
 			break

@@ -246,7 +246,7 @@ func keepsEncryptionKeys(t *testing.T, c client.WithWatch) {
 		t.Errorf("the CA of a new tenant was rotated: %s", ca.Phase)
 	}
 
-	backup := &v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "keys"}}
+	backup := &v1alpha1.EtcdBackup{Namespace: "default", Name: "keys"}
 	f.must(c.Patch(t.Context(), backup, client.RawPatch(types.ApplyPatchType, []byte(`{apiVersion: metapilot.io/v1alpha1,
   kind: EtcdBackup, metadata: {name: keys}, spec: {clusterRef: {name: keys},
   storage: {volume: {claimName: backups}, encryptionSecretRef: {name: age}}}}`)), client.FieldOwner("test")))
@@ -297,7 +297,7 @@ func resumesFromBackup(t *testing.T, c client.WithWatch) {
 	f.check = func() {} // The backup is more than one phase behind the pods.
 	f.lose(append(plan.AuthorityNames(), v1alpha1.KeyringSecret, v1alpha1.CredentialsBundleSecret)...)
 	f.must(c.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: v1alpha1.RestoredCredentialsSecret("rebuilt")}, Data: backedUp,
+		Namespace: "default", Name: v1alpha1.RestoredCredentialsSecret("rebuilt"), Data: backedUp,
 	}))
 	f.reach(v1alpha1.RotationCompleted, clusterCA)
 	f.checkPods()
@@ -371,7 +371,7 @@ func releasesTerminatingNamespace(t *testing.T, c client.WithWatch) {
 	if len(f.secret(plan.CA).Finalizers) == 0 {
 		t.Fatal("the CA is not protected")
 	}
-	f.must(c.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.tc.Status.Namespace}}))
+	f.must(c.Delete(t.Context(), &corev1.Namespace{Name: f.tc.Status.Namespace}))
 	f.must(f.reconcile(t.Context()))
 	var all corev1.SecretList
 	f.must(c.List(t.Context(), &all, client.InNamespace(f.tc.Status.Namespace)))

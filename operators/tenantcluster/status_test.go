@@ -45,7 +45,7 @@ func newStatusFixture(t *testing.T) *statusFixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "default", Name: "one"}
 	manifest := []byte(`{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: one},
   spec: {version: v1.36.3}}`)
 	if err := c.Patch(t.Context(), tc, client.RawPatch(types.ApplyPatchType, manifest), client.FieldOwner("test")); err != nil {

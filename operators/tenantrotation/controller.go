@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -112,7 +111,7 @@ func (r *Reconciler) observe(ctx context.Context, tc *v1alpha1.TenantCluster) (*
 	if err != nil {
 		return nil, nil, fmt.Errorf("reading Secret %s: %w", key, err)
 	}
-	stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: keyring.ProgressConfigMap}}
+	stored := &corev1.ConfigMap{Namespace: key.Namespace, Name: keyring.ProgressConfigMap}
 	err = r.Direct.Get(ctx, client.ObjectKeyFromObject(stored), stored)
 	stored.Labels, stored.Annotations = plan.Labels(tc), plan.KeepAnnotations()
 	return k, stored, client.IgnoreNotFound(err)

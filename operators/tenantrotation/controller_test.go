@@ -105,7 +105,7 @@ func start(t *testing.T) *fixture {
 		"{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: demo}, spec: {version: v1.36.3}}",
 	)), client.FieldOwner("test")))
 	f.create(
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: home, Labels: plan.Labels(f.tc)}},
+		&corev1.Namespace{Name: home, Labels: plan.Labels(f.tc)},
 		&corev1.Secret{ObjectMeta: named(home, plan.CA), Data: map[string][]byte{"tls.crt": f.ca.Cert, "tls.key": f.ca.Key}},
 		&corev1.Secret{ObjectMeta: named(home, plan.APIServer), Data: map[string][]byte{"ca.crt": f.ca.Cert}},
 		&corev1.Secret{ObjectMeta: named(home, v1alpha1.KeyringSecret)},
@@ -291,7 +291,7 @@ func (f *fixture) issueToNode(ca *pki.Authority, node string) client.Object {
 	f.must(err)
 	key, err := keyutil.ParsePrivateKeyPEM(pair.Key)
 	f.must(err)
-	request := &certificatesv1.CertificateSigningRequest{ObjectMeta: metav1.ObjectMeta{GenerateName: "csr-"}}
+	request := &certificatesv1.CertificateSigningRequest{GenerateName: "csr-"}
 	request.Spec.SignerName = certificatesv1.KubeAPIServerClientKubeletSignerName
 	request.Spec.Usages = []certificatesv1.KeyUsage{certificatesv1.UsageClientAuth}
 	request.Spec.Request, err = cert.MakeCSR(key, &subject, nil, nil)

@@ -182,7 +182,7 @@ spec:
 	for name, data := range map[string]map[string][]byte{
 		tenantplan.CA: {"tls.crt": f.ca.Cert, "tls.key": f.ca.Key}, tenantplan.APIServer: {"ca.crt": f.ca.Cert},
 	} {
-		must(t, f.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: tenantNamespace, Name: name}, Data: data}))
+		must(t, f.Create(t.Context(), &corev1.Secret{Namespace: tenantNamespace, Name: name, Data: data}))
 	}
 	tc := f.tenant(t)
 	tc.Status = v1alpha1.TenantClusterStatus{Namespace: tenantNamespace, Version: "v1.36.3", Conditions: []metav1.Condition{{
@@ -216,7 +216,7 @@ func (f *fixture) setWorkers(t *testing.T, workers *v1alpha1.Workers) {
 func (f *fixture) reconcile(t *testing.T, after time.Duration) *v1alpha1.TenantCluster {
 	t.Helper()
 	f.clock.SetTime(f.clock.Now().Add(after))
-	_, err := f.r.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "fleet", Name: "demo"}})
+	_, err := f.r.Reconcile(t.Context(), reconcile.Request{Namespace: "fleet", Name: "demo"})
 	must(t, err)
 	return f.tenant(t)
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
@@ -15,10 +14,9 @@ import (
 
 func testPruneBehindKeptObjects(t *testing.T, f *fixture) {
 	create := func(name string, unmanaged bool) client.Object {
-		object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+		object := &corev1.ConfigMap{
 			Namespace: "default", Name: name, Labels: map[string]string{plan.AddonLabel: "removed"},
-			Annotations: map[string]string{plan.UnmanagedAnnotation: strconv.FormatBool(unmanaged)},
-		}}
+			Annotations: map[string]string{plan.UnmanagedAnnotation: strconv.FormatBool(unmanaged)}}
 		must(t, f.Create(t.Context(), object, client.FieldOwner(fieldManager)))
 		return object
 	}

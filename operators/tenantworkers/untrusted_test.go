@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
@@ -33,7 +32,7 @@ func testUntrusted(t *testing.T, f *fixture) {
 		data := make([]byte, 700<<10)
 		_, _ = rand.Read(data) // It never fails.
 		must(t, f.Create(t.Context(), &corev1.ConfigMap{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: fmt.Sprint("large-", i), Labels: map[string]string{plan.AddonLabel: "reports"}},
+			Namespace: "default", Name: fmt.Sprint("large-", i), Labels: map[string]string{plan.AddonLabel: "reports"},
 			BinaryData: map[string][]byte{"data": data},
 		}))
 	}

@@ -36,7 +36,7 @@ func (c staleTenants) List(ctx context.Context, list client.ObjectList, options 
 var must = require.NoError
 
 func queuedTenant(t *testing.T, c client.Client, name string) *v1alpha1.TenantCluster {
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+	tc := &v1alpha1.TenantCluster{Namespace: "default", Name: name}
 	must(t, c.Create(t.Context(), withSpec(tc)))
 	tc.Status.Upgrade = &v1alpha1.UpgradeStatus{Phase: v1alpha1.UpgradeQueued, Attempt: 2, PhaseStartedAt: metav1.Now()}
 	must(t, c.Status().Update(t.Context(), tc))
@@ -57,12 +57,12 @@ func TestStaleCacheFreesNoSlot(t *testing.T) {
 	must(t, v1alpha1.AddToScheme(scheme))
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, err)
-	policy := &v1alpha1.UpgradePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "all"}}
+	policy := &v1alpha1.UpgradePolicy{Namespace: "default", Name: "all"}
 	must(t, c.Create(t.Context(), policy))
 	wantAdmitted := func(cache client.Client, want ...string) {
 		t.Helper()
 		r := &Reconciler{Client: cache, Direct: c, Recorder: &events.FakeRecorder{}, Clock: clock.RealClock{}}
-		_, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "default"}})
+		_, err := r.Reconcile(t.Context(), reconcile.Request{Namespace: "default"})
 		must(t, err)
 		must(t, c.Get(t.Context(), client.ObjectKeyFromObject(policy), policy))
 		conditionstest.Check(t, policy)

@@ -108,11 +108,9 @@ func (r *Recommender) preserveUnreadable(
 // backUpCheckpoint copies a checkpoint and returns the name of the copy.
 func (r *Recommender) backUpCheckpoint(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) (string, error) {
 	copied := &v1alpha1.WorkloadProfileCheckpoint{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: fmt.Sprintf("%s.damaged-%s", c.Name, c.ResourceVersion), Namespace: c.Namespace, Labels: c.Labels,
-			OwnerReferences: c.OwnerReferences,
-		},
-		Spec: c.Spec,
+		Name: fmt.Sprintf("%s.damaged-%s", c.Name, c.ResourceVersion), Namespace: c.Namespace, Labels: c.Labels,
+		OwnerReferences: c.OwnerReferences,
+		Spec:            c.Spec,
 	}
 	return copied.Name, client.IgnoreAlreadyExists(r.Client.Create(ctx, copied, client.FieldOwner(Owner)))
 }
@@ -211,11 +209,9 @@ func (h *history) mergeFloors(stored *v1alpha1.WorkloadProfileCheckpoint) error 
 
 func checkpointOf(p *v1alpha1.WorkloadProfile, h *history, now time.Time) *v1alpha1.WorkloadProfileCheckpoint {
 	o := &v1alpha1.WorkloadProfileCheckpoint{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: p.Name, Namespace: p.Namespace, Labels: map[string]string{managedBy: Owner},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: "WorkloadProfile", Name: p.Name, UID: p.UID}},
-		},
-		Spec: v1alpha1.WorkloadProfileCheckpointSpec{Saved: metav1.NewTime(now), Samples: h.samples()},
+		Name: p.Name, Namespace: p.Namespace, Labels: map[string]string{managedBy: Owner},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: "WorkloadProfile", Name: p.Name, UID: p.UID}},
+		Spec:            v1alpha1.WorkloadProfileCheckpointSpec{Saved: metav1.NewTime(now), Samples: h.samples()},
 	}
 	for _, name := range h.names() {
 		o.Spec.Containers = append(o.Spec.Containers, v1alpha1.ContainerCheckpoint{Name: name, State: h.containers[name].Save()})

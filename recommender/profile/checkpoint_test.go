@@ -70,7 +70,7 @@ func testFailedBackup(t *testing.T, w *world) {
 	damaged := w.damageCheckpoint()
 	one := corev1.ResourceList{"count/workloadprofilecheckpoints.metapilot.io": resource.MustParse("1")}
 	quota := &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Name: "checkpoints", Namespace: w.namespace}, Spec: corev1.ResourceQuotaSpec{Hard: one},
+		Name: "checkpoints", Namespace: w.namespace, Spec: corev1.ResourceQuotaSpec{Hard: one},
 	}
 	w.create(quota)
 	quota.Status = corev1.ResourceQuotaStatus{Hard: one, Used: one}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/recommender/model"
@@ -60,12 +59,12 @@ func testRenamedContainer(t *testing.T, w *world) {
 	w.profile("api", ready)
 
 	renamed := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "renamed", Namespace: w.namespace, Labels: d.Spec.Selector.MatchLabels},
-		Spec:       podSpec(),
+		Name: "renamed", Namespace: w.namespace, Labels: d.Spec.Selector.MatchLabels,
+		Spec: podSpec(),
 	}
 	renamed.Spec.Containers[0].Name = "server"
 	w.create(renamed)
-	if err := w.Delete(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "api-7f9-00000", Namespace: w.namespace}}); err != nil {
+	if err := w.Delete(t.Context(), &corev1.Pod{Name: "api-7f9-00000", Namespace: w.namespace}); err != nil {
 		t.Fatal(err)
 	}
 	w.meter.change(func() {

@@ -24,8 +24,8 @@ func ended(limit string, code int32, reason string) *corev1.Pod {
 	spec := corev1.Container{Name: "app"}
 	spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(limit)}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "app-0", UID: "u"},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{spec}},
+		Name: "app-0", UID: "u",
+		Spec: corev1.PodSpec{Containers: []corev1.Container{spec}},
 		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
 			Name: "app",
 			LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
@@ -161,7 +161,7 @@ func TestHangingHistorySourceBlocksNoOtherSource(t *testing.T) {
 	clock := clocktesting.NewFakeClock(start)
 	h := &hanging{clock: clock}
 	r := &Recommender{Clock: clock, Sources: []source.Source{h}, Options: Options{Period: 15 * time.Second}, sourceFaults: map[string]string{}}
-	p := &v1alpha1.WorkloadProfile{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
+	p := &v1alpha1.WorkloadProfile{Namespace: "shop"}
 	all := make([]*history, 20)
 	for i := range all {
 		all[i] = newHistory()

@@ -37,8 +37,8 @@ func newLifecycle(t *testing.T) *lifecycle {
 func (l *lifecycle) startPod() {
 	now := metav1.NewTime(l.clock.Now())
 	l.target.pods = []*corev1.Pod{{
-		ObjectMeta: metav1.ObjectMeta{Name: "app-0"},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}},
+		Name: "app-0",
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}},
 		Status: corev1.PodStatus{StartTime: &now, ContainerStatuses: []corev1.ContainerStatus{{
 			Name: "app", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: now}},
 		}}},
@@ -53,9 +53,8 @@ func (l *lifecycle) run(d time.Duration, amounts ...float64) v1alpha1.ContainerP
 		now, c := l.clock.Now(), l.chooseAlgorithm(p, l.target)
 		var readings []source.MergedReading
 		for r, amount := range amounts {
-			readings = append(readings, source.MergedReading{Source: "test", Reading: source.Reading{
-				Pod: "app-0", Container: "app", Resource: model.Resource(r), At: now, Window: time.Minute, Amount: amount,
-			}})
+			readings = append(readings, source.MergedReading{Source: "test",
+				Pod: "app-0", Container: "app", Resource: model.Resource(r), At: now, Window: time.Minute, Amount: amount})
 		}
 		l.observe(l.t.Context(), p, l.target, h, podReadings{{Name: "app-0"}: readings})
 		recs := h.recommend(now, p, c)

@@ -86,7 +86,7 @@ func CheckOtherKinds(t *testing.T, env *testenv.Env) {
 		{"example.com/v1", "Misspelled", "web", "", reasonUnknownKind},
 		{"v1", "Pod", "plain-pod", "", reasonUnknownKind},
 	} {
-		p := &v1alpha1.WorkloadProfile{ObjectMeta: metav1.ObjectMeta{Namespace: "default"}}
+		p := &v1alpha1.WorkloadProfile{Namespace: "default"}
 		p.Spec.TargetRef = v1alpha1.ProfileTarget{APIVersion: tc.apiVersion, Kind: tc.kind, Name: tc.name}
 		got, err := r.resolveTarget(t.Context(), p)
 		var pods []string
@@ -120,9 +120,7 @@ func createOtherWorkloads(t *testing.T, admin client.Client) {
 		owner.Name, owner.Controller = name, &controller
 		app, _, _ := strings.Cut(name, "-")
 		must(t, admin.Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{
-				Name: name + "-pod", Namespace: "default", Labels: map[string]string{"app": app}, OwnerReferences: []metav1.OwnerReference{owner},
-			},
+			Name: name + "-pod", Namespace: "default", Labels: map[string]string{"app": app}, OwnerReferences: []metav1.OwnerReference{owner},
 			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
 		}))
 	}
@@ -132,14 +130,14 @@ func createOtherWorkloads(t *testing.T, admin client.Client) {
 func withChartRBAC(t *testing.T, config *rest.Config, admin client.Client) client.Client {
 	template, err := os.ReadFile("../../charts/metapilot/templates/workload-recommender.yaml")
 	must(t, err)
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: Owner}}
+	role := &rbacv1.ClusterRole{Name: Owner}
 	rules := regexp.MustCompile(`(?m)^- \{apiGroups: [^{\n]*$`).FindAllString(string(template), -1)
 	must(t, yaml.Unmarshal([]byte(strings.Join(rules, "\n")), &role.Rules))
 	must(t, admin.Create(t.Context(), role))
 	must(t, admin.Create(t.Context(), &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: Owner},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: Owner},
-		Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, Name: Owner}},
+		Name:     Owner,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: Owner},
+		Subjects: []rbacv1.Subject{{Kind: rbacv1.UserKind, Name: Owner}},
 	}))
 	testenv.AwaitAllowed(t, kubernetes.NewForConfigOrDie(config), Owner, authorizationv1.ResourceAttributes{Verb: "list", Resource: "pods"})
 	config = rest.CopyConfig(config)

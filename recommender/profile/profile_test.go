@@ -150,9 +150,9 @@ func testEvicted(t *testing.T, w *world) {
 	w.stop()
 	at := metav1.NewTime(w.clock.Now().Add(-time.Minute))
 	w.create(&corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Name: "api.1", Namespace: w.namespace, Annotations: map[string]string{
+		Name: "api.1", Namespace: w.namespace, Annotations: map[string]string{
 			"offending_containers": "app", "offending_containers_usage": "512Mi", "starved_resource": "memory",
-		}},
+		},
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: w.namespace, Name: "api-7f9-bcdfg", UID: "u"},
 		Reason:         "Evicted", Type: corev1.EventTypeWarning, FirstTimestamp: at, LastTimestamp: at,
 	})
@@ -308,8 +308,8 @@ func testDamaged(t *testing.T, w *world) {
 
 func testForeign(t *testing.T, w *world) {
 	w.create(&v1alpha1.WorkloadProfileCheckpoint{
-		ObjectMeta: metav1.ObjectMeta{Name: "deployment-api", Namespace: w.namespace},
-		Spec:       v1alpha1.WorkloadProfileCheckpointSpec{Saved: metav1.Now(), Containers: []v1alpha1.ContainerCheckpoint{{Name: "app", State: []byte("somebody's")}}},
+		Name: "deployment-api", Namespace: w.namespace,
+		Spec: v1alpha1.WorkloadProfileCheckpointSpec{Saved: metav1.Now(), Containers: []v1alpha1.ContainerCheckpoint{{Name: "app", State: []byte("somebody's")}}},
 	})
 	w.deploy("api", true, 1)
 	w.meter.uses("api-7f9-00000", 400, 300*mi)
@@ -361,8 +361,8 @@ func testRivals(t *testing.T, w *world) {
 	w.profile("api", ready)
 	time.Sleep(time.Second) // creation times are in whole seconds
 	w.create(&v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{Name: "deployment-a-rival", Namespace: w.namespace},
-		Spec:       v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: "apps/v1", Kind: "Deployment", Name: "api"}},
+		Name: "deployment-a-rival", Namespace: w.namespace,
+		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: "apps/v1", Kind: "Deployment", Name: "api"}},
 	})
 	w.profile("a-rival", func(p *v1alpha1.WorkloadProfile) bool {
 		return is(p, v1alpha1.StalledCondition, metav1.ConditionTrue, "TargetTaken") && p.Status.ObservedGeneration > 0
@@ -420,7 +420,7 @@ func testBounds(t *testing.T, w *world) {
 	cpu, memory := resource.MustParse("250m"), resource.MustParse("4Gi")
 	if err := w.edit(func(p *v1alpha1.WorkloadProfile) {
 		p.Spec.Containers = []v1alpha1.ContainerBounds{
-			{Name: "*", Bounds: v1alpha1.Bounds{Max: v1alpha1.BoundAmounts{CPU: &cpu}}, MemoryPerCore: v1alpha1.MemoryPerCore{Min: &memory}},
+			{Name: "*", Max: v1alpha1.BoundAmounts{CPU: &cpu}, MemoryPerCore: v1alpha1.MemoryPerCore{Min: &memory}},
 		}
 	}); err != nil {
 		t.Fatal(err)

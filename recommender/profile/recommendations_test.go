@@ -19,7 +19,7 @@ const mi = 1 << 20
 
 func targeted(cpu, memory float64) containerRecommendation {
 	limited := func(target float64) estimator.BoundedRecommendation {
-		return estimator.BoundedRecommendation{Recommendation: estimator.Recommendation{Target: target, Lower: target * 0.9, Upper: target * 1.2}, Uncapped: target}
+		return estimator.BoundedRecommendation{Target: target, Lower: target * 0.9, Upper: target * 1.2, Uncapped: target}
 	}
 	return containerRecommendation{container: "app", byResource: [model.Resources]estimator.BoundedRecommendation{limited(cpu), limited(memory)}}
 }
@@ -84,7 +84,7 @@ func words(q *resource.Quantity) string {
 
 func TestPodsOfTheWorkload(t *testing.T) {
 	yes := true
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "api", UID: "d"}}
+	d := &appsv1.Deployment{Name: "api", UID: "d"}
 	for name, tc := range map[string]struct {
 		owner *metav1.OwnerReference
 		want  bool
@@ -96,7 +96,7 @@ func TestPodsOfTheWorkload(t *testing.T) {
 		"of a StatefulSet":            {&metav1.OwnerReference{Kind: "StatefulSet", Name: "api", UID: "s", Controller: &yes}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: "7f9"}}}
+			pod := &corev1.Pod{Labels: map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: "7f9"}}
 			if tc.owner != nil {
 				pod.OwnerReferences = []metav1.OwnerReference{*tc.owner}
 			}

@@ -37,7 +37,7 @@ func testMoveBetweenShards(t *testing.T, w *world) {
 	other := *w
 	other.meter = &meter{world: &other, use: map[string][2]float64{}}
 	w.shard, other.shard = twoshards.New(profile.Owner, &metav1.PartialObjectMetadata{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster"},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster",
 	}, profile.ShardRules())
 	w.start()
 	other.start()

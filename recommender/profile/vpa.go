@@ -83,11 +83,9 @@ func (r *Recommender) createVPAProfiles(
 			continue
 		}
 		err := r.Client.Create(ctx, &v1alpha1.WorkloadProfile{
-			ObjectMeta: metav1.ObjectMeta{
-				Name: NameFor(v.Spec.TargetRef.Kind, v.Spec.TargetRef.Name), Namespace: v.Namespace, Labels: map[string]string{managedBy: Owner},
-				OwnerReferences: []metav1.OwnerReference{{APIVersion: vpav1.SchemeGroupVersion.String(), Kind: vpaKind, Name: v.Name, UID: v.UID}},
-			},
-			Spec: v1alpha1.WorkloadProfileSpec{TargetRef: targetOf(v)},
+			Name: NameFor(v.Spec.TargetRef.Kind, v.Spec.TargetRef.Name), Namespace: v.Namespace, Labels: map[string]string{managedBy: Owner},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: vpav1.SchemeGroupVersion.String(), Kind: vpaKind, Name: v.Name, UID: v.UID}},
+			Spec:            v1alpha1.WorkloadProfileSpec{TargetRef: targetOf(v)},
 		}, client.FieldOwner(Owner))
 		leave()
 		errs = errors.Join(errs, client.IgnoreAlreadyExists(err))
@@ -251,8 +249,8 @@ func vpaCheckpoint(
 ) *vpav1.VerticalPodAutoscalerCheckpoint {
 	cpu, memory := c.Usage(model.CPU), c.Usage(model.Memory)
 	return &vpav1.VerticalPodAutoscalerCheckpoint{
-		ObjectMeta: metav1.ObjectMeta{Name: v.Name + "-" + container, Namespace: v.Namespace},
-		Spec:       vpav1.VerticalPodAutoscalerCheckpointSpec{VPAObjectName: v.Name, ContainerName: container},
+		Name: v.Name + "-" + container, Namespace: v.Namespace,
+		Spec: vpav1.VerticalPodAutoscalerCheckpointSpec{VPAObjectName: v.Name, ContainerName: container},
 		Status: vpav1.VerticalPodAutoscalerCheckpointStatus{
 			LastUpdateTime: metav1.NewTime(now), Version: checkpointVersion, CPUHistogram: cpu.Histogram(), MemoryHistogram: memory.Histogram(),
 			FirstSampleStart: metav1.Unix(cpu.First(), 0), LastSampleStart: metav1.Unix(cpu.End(), 0), TotalSamplesCount: cpu.Samples(),

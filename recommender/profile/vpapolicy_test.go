@@ -16,7 +16,7 @@ import (
 
 func TestMemorySettingsOfAnAutoscaler(t *testing.T) {
 	type policy = vpav1.ContainerResourcePolicy
-	q := func(text string) *resource.Quantity { return ptr.To(resource.MustParse(text)) }
+	q := func(text string) *resource.Quantity { return new(resource.MustParse(text)) }
 	for name, tc := range map[string]struct {
 		policy  policy
 		killed  bool

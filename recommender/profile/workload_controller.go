@@ -82,7 +82,7 @@ func (k *WorkloadReconciler) SetupWithManager(m ctrl.Manager) error {
 
 func workloadOf(_ context.Context, o client.Object) []reconcile.Request {
 	p := o.(*v1alpha1.WorkloadProfile)
-	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.TargetRef.Name}}}
+	return []reconcile.Request{{Namespace: p.Namespace, Name: p.Spec.TargetRef.Name}}
 }
 
 // Reconcile creates the workload's profile, and deletes it once the workload has been missing or unselected for a day.
@@ -191,11 +191,9 @@ func (k *WorkloadReconciler) getWorkload(ctx context.Context, key types.Namespac
 
 func (k *WorkloadReconciler) profileFor(w client.Object) *v1alpha1.WorkloadProfile {
 	p := &v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: NameFor(k.Kind.Name, w.GetName()), Namespace: w.GetNamespace(),
-			Labels: map[string]string{managedBy: Owner, profileLabel: strings.ToLower(k.Kind.Name)},
-		},
-		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: k.Kind.APIVersion, Kind: k.Kind.Name, Name: w.GetName()}},
+		Name: NameFor(k.Kind.Name, w.GetName()), Namespace: w.GetNamespace(),
+		Labels: map[string]string{managedBy: Owner, profileLabel: strings.ToLower(k.Kind.Name)},
+		Spec:   v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: k.Kind.APIVersion, Kind: k.Kind.Name, Name: w.GetName()}},
 	}
 	for _, l := range []string{v1alpha1.TenantLabel, v1alpha1.FleetLabel, v1alpha1.ComponentLabel} {
 		if value, ok := w.GetLabels()[l]; ok {

@@ -14,11 +14,9 @@ import (
 
 func generatedProfile(w *world, apiVersion, name string) *v1alpha1.WorkloadProfile {
 	return &v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: "deployment-" + name, Namespace: w.namespace,
-			Labels: map[string]string{"app.kubernetes.io/managed-by": profile.Owner, "metapilot.io/profile-of": "deployment"},
-		},
-		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: apiVersion, Kind: "Deployment", Name: name}},
+		Name: "deployment-" + name, Namespace: w.namespace,
+		Labels: map[string]string{"app.kubernetes.io/managed-by": profile.Owner, "metapilot.io/profile-of": "deployment"},
+		Spec:   v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: apiVersion, Kind: "Deployment", Name: name}},
 	}
 }
 

@@ -69,7 +69,7 @@ func newWorld(t *testing.T, config *rest.Config) *world {
 	}
 	w.clock = clocktesting.NewFakeClock(time.Now().Truncate(time.Second))
 	w.meter = &meter{world: w, use: map[string][2]float64{}}
-	w.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}})
+	w.create(&corev1.Namespace{Name: w.namespace})
 	return w
 }
 
@@ -190,7 +190,7 @@ func (w *world) deploy(name string, tenant bool, pods int) *appsv1.Deployment {
 	w.t.Helper()
 	match := map[string]string{"app": name}
 	d := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: w.namespace},
+		Name: name, Namespace: w.namespace,
 		Spec: appsv1.DeploymentSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: match},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: match}, Spec: podSpec()},
@@ -220,11 +220,9 @@ func (w *world) pod(d *appsv1.Deployment, name string) {
 	w.t.Helper()
 	yes := true
 	w.create(&corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: name, Namespace: w.namespace, Labels: map[string]string{"app": d.Name, appsv1.DefaultDeploymentUniqueLabelKey: "7f9"},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: d.Name + "-7f9", UID: "1", Controller: &yes}},
-		},
-		Spec: podSpec(),
+		Name: name, Namespace: w.namespace, Labels: map[string]string{"app": d.Name, appsv1.DefaultDeploymentUniqueLabelKey: "7f9"},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: d.Name + "-7f9", UID: "1", Controller: &yes}},
+		Spec:            podSpec(),
 	})
 }
 

@@ -36,7 +36,7 @@ const (
 )
 
 func managed(entries ...metav1.ManagedFieldsEntry) *v1alpha1.TenantCluster {
-	return &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo", UID: "u-1", ManagedFields: entries}}
+	return &v1alpha1.TenantCluster{Namespace: "fleet", Name: "demo", UID: "u-1", ManagedFields: entries}
 }
 
 func TestWhoElseWritesTheSizing(t *testing.T) {

@@ -201,7 +201,7 @@ func profile(l *line) string {
 	if l.HasArg("cpu") {
 		recent, unit = &p.CPU.Recent, 1
 	}
-	for _, f := range strings.Fields(l.Input) {
+	for f := range strings.FieldsSeq(l.Input) {
 		span, times, _ := strings.Cut(f, "x")
 		from, to, rises := strings.Cut(span, "..")
 		n, _ := strconv.Atoi(times)

@@ -84,7 +84,7 @@ func TestExplanationClaimsOnlyWhatIsKnown(t *testing.T) {
 		"hibernated": {func(_ *Explanation, c *component) { c.Hibernated = true }, nil, []string{"Oversized"}},
 		"new tenant": {
 			func(e *Explanation, _ *component) {
-				e.Tenant = &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: ago(7 * time.Second)}}
+				e.Tenant = &v1alpha1.TenantCluster{CreationTimestamp: ago(7 * time.Second)}
 			},
 			[]string{"just created"}, []string{"master-operator"},
 		},

@@ -187,7 +187,7 @@ func (w *Writer) prune(ctx context.Context) error {
 	}
 	slices.Sort(names)
 	for _, name := range names[:max(0, len(names)-w.Options.Keep)] {
-		old := &v1alpha1.FleetReport{ObjectMeta: metav1.ObjectMeta{Namespace: w.Lease.GetNamespace(), Name: name}}
+		old := &v1alpha1.FleetReport{Namespace: w.Lease.GetNamespace(), Name: name}
 		if err := w.Client.Delete(ctx, old); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("deleting the old report %s: %w", name, err)
 		}

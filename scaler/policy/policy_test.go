@@ -135,7 +135,7 @@ func BenchmarkOf(b *testing.B) {
 					all[i].Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"tier": fmt.Sprint(i)}}
 				}
 			}
-			cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"tier": "5"}}}
+			cs := &v1alpha1.ClusterScaler{Labels: map[string]string{"tier": "5"}}
 			b.ReportAllocs()
 			for b.Loop() {
 				l := For(model.Policy{}, cs, all)

@@ -25,14 +25,12 @@ const ScalerLabel = "metapilot.io/scaler"
 // second record.
 func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1.ScalingRecord {
 	r := &v1alpha1.ScalingRecord{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "ScalingRecord"},
-		ObjectMeta: metav1.ObjectMeta{
-			Name: recordName(cs.Name, o, p), Namespace: cs.Namespace,
-			Labels: map[string]string{ScalerLabel: cs.Name, v1alpha1.ComponentLabel: truncateName(o.Component, 63)},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
-			}},
-		},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "ScalingRecord",
+		Name: recordName(cs.Name, o, p), Namespace: cs.Namespace,
+		Labels: map[string]string{ScalerLabel: cs.Name, v1alpha1.ComponentLabel: truncateName(o.Component, 63)},
+		OwnerReferences: []metav1.OwnerReference{{
+			APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
+		}},
 		Spec: v1alpha1.ScalingRecordSpec{
 			Scaler: cs.Name, TargetUID: types.UID(o.Target), Component: o.Component,
 			Decision: v1alpha1.Decision(p.Decision), DryRun: p.DryRun, Reason: plan.Explain(p), Source: p.Source,

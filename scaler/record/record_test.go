@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/validation"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	metav1validation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -20,7 +19,7 @@ const mi = int64(1 << 20)
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
 func scaler() *v1alpha1.ClusterScaler {
-	return &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo", UID: "u-1"}}
+	return &v1alpha1.ClusterScaler{Namespace: "fleet", Name: "demo", UID: "u-1"}
 }
 
 func memory(request, limit int64) model.Size {

@@ -309,8 +309,8 @@ func (b *Builder) changeOf(d v1alpha1.Decision, from, to model.Size, pods int32)
 func (b *Builder) Report() *v1alpha1.FleetReport {
 	o := &b.options
 	r := &v1alpha1.FleetReport{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "FleetReport"},
-		Spec:     v1alpha1.FleetReportSpec{Namespace: o.Namespace, From: metav1.NewTime(o.From), To: metav1.NewTime(o.To), By: o.By, Top: int32(o.Top)},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "FleetReport",
+		Spec: v1alpha1.FleetReportSpec{Namespace: o.Namespace, From: metav1.NewTime(o.From), To: metav1.NewTime(o.To), By: o.By, Top: int32(o.Top)},
 		Status: v1alpha1.FleetReportStatus{
 			Total: b.total.toAPI(), Holds: b.topGuards(), Reactions: b.latencySummaries(), Causes: b.topCauses(),
 			Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.caveats(),

@@ -33,7 +33,7 @@ func decided(of string, when time.Duration, d v1alpha1.Decision, phase v1alpha1.
 	at, took, effect := metav1.NewTime(now.Add(-when)), int64(600), int64(1400)
 	in := ago(when - 2*time.Second)
 	return &v1alpha1.ScalingRecord{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint(of, component, when)},
+		Namespace: "shop", Name: fmt.Sprint(of, component, when),
 		Spec: v1alpha1.ScalingRecordSpec{
 			Scaler: of, Component: component, Decision: d, DryRun: phase == v1alpha1.PhaseDryRun, Source: "oom", Pods: 3, From: from, To: to, Reason: reason, DecidedAt: ago(when), SeenAt: ago(when),
 			Evidence: []v1alpha1.Evidence{{Source: "utilization", Pod: component + "-0", At: &at, Says: "uses", Uses: sized(used/2, used, 0).Requests}},
@@ -93,7 +93,7 @@ func fleet(t *testing.T) (*v1alpha1.FleetReport, []report.Chart) {
 		if i == 3 {
 			tenant = `<script>alert("3")</script>`
 		}
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: tenant}}
+		cs := &v1alpha1.ClusterScaler{Namespace: "shop", Name: tenant}
 		cs.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReadyCondition, Status: metav1.ConditionTrue}}
 		for _, c := range []string{"etcd", "kube-apiserver"} {
 			cs.Status.Components = append(cs.Status.Components, scaled(i, c))

@@ -26,9 +26,9 @@ func largeFleet(t testing.TB) *Builder {
 		b.Scaler(cs, cs.Name)
 		for j := range cs.Status.Components {
 			b.Record(&v1alpha1.ScalingRecord{
-				ObjectMeta: metav1.ObjectMeta{Namespace: cs.Namespace, Name: fmt.Sprint(cs.Name, "-", j)},
-				Spec:       v1alpha1.ScalingRecordSpec{Scaler: cs.Name, Component: cs.Status.Components[j].Name, Decision: v1alpha1.DecisionUp, Source: "oom", DecidedAt: metav1.NewMicroTime(now), Pods: 3},
-				Status:     v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEscalated, Message: wordy},
+				Namespace: cs.Namespace, Name: fmt.Sprint(cs.Name, "-", j),
+				Spec:   v1alpha1.ScalingRecordSpec{Scaler: cs.Name, Component: cs.Status.Components[j].Name, Decision: v1alpha1.DecisionUp, Source: "oom", DecidedAt: metav1.NewMicroTime(now), Pods: 3},
+				Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEscalated, Message: wordy},
 			})
 		}
 	}
@@ -78,7 +78,7 @@ func TestReportWarnsOfPrunedRecords(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i := range tc.tenants {
-				cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint("tenant-", i)}}
+				cs := &v1alpha1.ClusterScaler{Namespace: "shop", Name: fmt.Sprint("tenant-", i)}
 				if tc.maxAge > 0 {
 					cs.Spec.Records.MaxAge = &metav1.Duration{Duration: tc.maxAge}
 				}
@@ -86,9 +86,9 @@ func TestReportWarnsOfPrunedRecords(t *testing.T) {
 			}
 			for i := range tc.records {
 				b.Record(&v1alpha1.ScalingRecord{
-					ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint("record-", i)},
-					Spec:       v1alpha1.ScalingRecordSpec{Scaler: "tenant-0", Component: "etcd", Decision: v1alpha1.DecisionUp, DecidedAt: metav1.NewMicroTime(now), Pods: 3},
-					Status:     v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseVerified},
+					Namespace: "shop", Name: fmt.Sprint("record-", i),
+					Spec:   v1alpha1.ScalingRecordSpec{Scaler: "tenant-0", Component: "etcd", Decision: v1alpha1.DecisionUp, DecidedAt: metav1.NewMicroTime(now), Pods: 3},
+					Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseVerified},
 				})
 			}
 			unknown := strings.Join(b.Report().Status.Unknown, "; ")
@@ -112,7 +112,7 @@ var wordy = strings.Repeat("it was not enough and ", 45)
 // troubled is a ClusterScaler with the largest possible status; each namespace has one.
 func troubled(i int, now time.Time) *v1alpha1.ClusterScaler {
 	have, wants := resource.MustParse("1Gi"), resource.MustParse("2Gi")
-	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: fmt.Sprintf("owner-%05d", i), Name: fmt.Sprintf("tenant-%05d", i)}}
+	cs := &v1alpha1.ClusterScaler{Namespace: fmt.Sprintf("owner-%05d", i), Name: fmt.Sprintf("tenant-%05d", i)}
 	for _, name := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
 		to := v1alpha1.Size{Limits: v1alpha1.Quantities{Memory: &wants}}
 		cs.Status.Components = append(cs.Status.Components, v1alpha1.ScaledComponent{

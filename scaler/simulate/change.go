@@ -3,8 +3,6 @@ package simulate
 import (
 	"fmt"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -54,12 +52,12 @@ func layersOf(cs *v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy) *po
 }
 
 func scalerIn(s *snapshot.Scaler) *v1alpha1.ClusterScaler {
-	return &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: s.Name, Labels: s.Labels}, Spec: s.Spec}
+	return &v1alpha1.ClusterScaler{Namespace: s.Namespace, Name: s.Name, Labels: s.Labels, Spec: s.Spec}
 }
 
 func policiesIn(all []snapshot.Policy) (policies []v1alpha1.ScalingPolicy) {
 	for i := range all {
-		policies = append(policies, v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: all[i].Namespace, Name: all[i].Name}, Spec: all[i].Spec})
+		policies = append(policies, v1alpha1.ScalingPolicy{Namespace: all[i].Namespace, Name: all[i].Name, Spec: all[i].Spec})
 	}
 	return policies
 }

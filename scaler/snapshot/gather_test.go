@@ -39,7 +39,7 @@ func TestSnapshotsAndReportsReadOnlyTheTenantsOwnNamespace(t *testing.T) {
 	}
 	namespace := func(name, fleet string) client.Object {
 		labels := map[string]string{v1alpha1.TenantLabel: "shop", v1alpha1.FleetLabel: fleet}
-		return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
+		return &corev1.Namespace{Name: name, Labels: labels}
 	}
 	for claimed, queries := range map[string]int{"tc-shop-12345678": 2, "adopted": 2, "neighbour": 0, "deleted": 0} {
 		meta := metav1.ObjectMeta{Namespace: "fleet", Name: "shop", UID: "12345678-90"}
@@ -80,7 +80,7 @@ func TestAFailedQueryEndsTheSnapshot(t *testing.T) {
 	}
 	objects := fake.NewClientBuilder().WithScheme(scheme)
 	for _, name := range []string{"a", "b", "c"} {
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}
+		cs := &v1alpha1.ClusterScaler{Namespace: "fleet", Name: name}
 		cs.Spec.Workloads = []v1alpha1.WorkloadRef{{Name: name}}
 		cs.Status.Components = []v1alpha1.ScaledComponent{{Name: name}}
 		objects.WithObjects(cs)

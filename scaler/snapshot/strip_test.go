@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
@@ -91,7 +89,7 @@ func TestSnapshotHasNoFreeText(t *testing.T) {
 
 // What was given is not changed: it may be in a cache.
 func TestReasonsStayWhereTheyAre(t *testing.T) {
-	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: v1alpha1.ClusterScalerSpec{Pause: &v1alpha1.Pause{Reason: "the key is 1234"}}}
+	cs := &v1alpha1.ClusterScaler{Name: "a", Spec: v1alpha1.ClusterScalerSpec{Pause: &v1alpha1.Pause{Reason: "the key is 1234"}}}
 	if got := scalerOf(cs).Spec.Pause.Reason; got != redactedReason || cs.Spec.Pause.Reason != "the key is 1234" {
 		t.Errorf("%q in the snapshot, %q in the object", got, cs.Spec.Pause.Reason)
 	}

@@ -122,7 +122,7 @@ func (panel *Panel) draw(canvas draw.Canvas) {
 }
 
 func (s *Series) addTo(p *plot.Plot, xys plotter.XYs) {
-	line := &plotter.Line{XYs: xys, LineStyle: draw.LineStyle{Color: s.Color, Width: 1}}
+	line := &plotter.Line{XYs: xys, Color: s.Color, Width: 1}
 	if s.Style == Dashed {
 		line.Dashes = []vg.Length{4, 3}
 	}

@@ -61,7 +61,7 @@ func (p *metaCluster) load(ctx context.Context, tenants, records int, o endpoint
 }
 
 func (p *metaCluster) createNode(ctx context.Context, name string) error {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	node := &corev1.Node{Name: name}
 	if err := p.Create(ctx, node); err != nil {
 		return err
 	}

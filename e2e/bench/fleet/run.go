@@ -7,7 +7,6 @@ import (
 	"os"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -181,7 +180,7 @@ func (r *run) measureSweeps(ctx context.Context) error {
 
 // touchPolicy makes the scaler reconcile all tenants, by a change to the ScalingPolicy that affects no decision.
 func (p *metaCluster) touchPolicy(ctx context.Context, priority int) error {
-	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
+	policy := &v1alpha1.ScalingPolicy{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}
 	_, err := controllerutil.CreateOrPatch(ctx, p.Client, policy, func() error {
 		policy.Spec.Priority = int32(priority)
 		return nil

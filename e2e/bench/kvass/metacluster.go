@@ -106,7 +106,7 @@ func tenantMeta(tenant int64, name, component string) metav1.ObjectMeta {
 
 func (m *metaCluster) secrets(tenant int64) []runtime.Object {
 	return []runtime.Object{&corev1.Secret{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: tenantMeta(tenant, jobs.Secret, ""), Data: m.credentials,
+		APIVersion: "v1", Kind: "Secret", ObjectMeta: tenantMeta(tenant, jobs.Secret, ""), Data: m.credentials,
 	}}
 }
 
@@ -124,7 +124,7 @@ func (m *metaCluster) pods(tenant int64) (all []runtime.Object) {
 		}
 		for i := range replicas {
 			all = append(all, &corev1.Pod{
-				TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
+				APIVersion: "v1", Kind: "Pod",
 				ObjectMeta: tenantMeta(tenant, fmt.Sprint(component, "-", i), component),
 				Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: component, Ports: ports}}},
 				Status:     corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "127.0.0.1"},

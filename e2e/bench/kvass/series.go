@@ -91,7 +91,7 @@ func scrapeControlPlane(env *envtest.Environment) (_ map[string][]byte, err erro
 }
 
 func countSeries(secret *corev1.Secret, set jobs.MetricSet, bodies map[string][]byte) (total float64, err error) {
-	raw, err := jobs.Render(secret, jobs.Metrics{Selection: jobs.Selection{Set: set}})
+	raw, err := jobs.Render(secret, jobs.Metrics{Set: set})
 	if err != nil {
 		return 0, err
 	}

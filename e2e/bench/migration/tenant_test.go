@@ -57,7 +57,7 @@ func startTenant(t *testing.T, etcdURLs []string, nodes, pods int) *tenant {
 	for i := range nodes + pods {
 		group.Go(func() (err error) {
 			if i < nodes {
-				node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("node-", i)}}
+				node := &corev1.Node{Name: fmt.Sprint("node-", i)}
 				_, err = c.CoreV1().Nodes().Create(t.Context(), node, metav1.CreateOptions{})
 			} else {
 				_, err = c.CoreV1().Pods(namespace).Create(t.Context(), rig.NewPod(fmt.Sprint("pod-", i)), metav1.CreateOptions{})

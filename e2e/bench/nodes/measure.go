@@ -132,7 +132,7 @@ func countViolations(violations *atomic.Int64) toolscache.ResourceEventHandler {
 func (p *simulatedCluster) drainZone(ctx context.Context, zone int) (seconds float64, _ error) {
 	log.Print("draining a zone with a NodeOperation")
 	wide := v1alpha1.MoveLimit{Concurrent: 200, PerMinute: 3000}
-	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "zone"}, Spec: v1alpha1.NodeOperationSpec{
+	op := &v1alpha1.NodeOperation{Namespace: "default", Name: "zone", Spec: v1alpha1.NodeOperationSpec{
 		Nodes: v1alpha1.NodeSelection{
 			Selector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelTopologyZone: zoneName(zone)}},
 		},

@@ -93,15 +93,15 @@ func newNode(i int) *corev1.Node {
 	capacity := resources("16", "64Gi")
 	capacity[corev1.ResourcePods] = resource.MustParse("110")
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: nodeName(i), Labels: map[string]string{
+		Name: nodeName(i), Labels: map[string]string{
 			corev1.LabelHostname: nodeName(i), corev1.LabelTopologyZone: zoneName(i),
-		}},
+		},
 		Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
 	}
 }
 
 func (p *simulatedCluster) createTenant(ctx context.Context, name string, slots []int) error {
-	if err := p.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+	if err := p.Create(ctx, &corev1.Namespace{Name: name}); err != nil {
 		return err
 	}
 	for i, component := range components {
@@ -116,7 +116,7 @@ func (p *simulatedCluster) createWorkload(ctx context.Context, tenant, component
 	labels := map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: "fleet", v1alpha1.ComponentLabel: component}
 	meta := metav1.ObjectMeta{Namespace: tenant, Name: component}
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{v1alpha1.ComponentLabel: component}}
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{
+	template := corev1.PodTemplateSpec{Labels: labels, Spec: corev1.PodSpec{
 		Containers: []corev1.Container{{
 			Name: component, Image: "example.org/" + component, Resources: corev1.ResourceRequirements{Requests: resources("1", "4Gi")},
 		}},

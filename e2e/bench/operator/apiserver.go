@@ -37,14 +37,14 @@ func (s *simulator) apiServerHandler() http.Handler {
 		"GET /readyz":  staticHandler([]byte("ok")),
 		"GET /metrics": staticHandler(s.apiServerMetrics),
 		"GET " + systemPath + "/secrets/" + canaryName: objectHandler(&corev1.Secret{
-			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: systemMeta(canaryName),
+			APIVersion: "v1", Kind: "Secret", ObjectMeta: systemMeta(canaryName),
 		}),
 		"POST /apis/authorization.k8s.io/v1/subjectaccessreviews": objectHandler(&authorizationv1.SubjectAccessReview{
-			TypeMeta: metav1.TypeMeta{APIVersion: "authorization.k8s.io/v1", Kind: "SubjectAccessReview"},
-			Status:   authorizationv1.SubjectAccessReviewStatus{Allowed: true},
+			APIVersion: "authorization.k8s.io/v1", Kind: "SubjectAccessReview",
+			Status: authorizationv1.SubjectAccessReviewStatus{Allowed: true},
 		}),
 		"GET /apis/rbac.authorization.k8s.io/v1/{resource}": objectHandler(&metav1.PartialObjectMetadataList{
-			TypeMeta: metav1.TypeMeta{APIVersion: "meta.k8s.io/v1", Kind: "PartialObjectMetadataList"},
+			APIVersion: "meta.k8s.io/v1", Kind: "PartialObjectMetadataList",
 		}),
 		"GET " + systemPath + "/configmaps/{name}":                              s.serveConfigMap,
 		"GET " + systemPath + "/configmaps":                                     s.watchCanary,
@@ -88,7 +88,7 @@ func echo(w http.ResponseWriter, r *http.Request) {
 
 func serveLease(w http.ResponseWriter, r *http.Request) {
 	writeObject(w, r, &coordinationv1.Lease{
-		TypeMeta: metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"}, ObjectMeta: systemMeta(r.PathValue("name")),
+		APIVersion: "coordination.k8s.io/v1", Kind: "Lease", ObjectMeta: systemMeta(r.PathValue("name")),
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: new("simulated"), RenewTime: new(metav1.NewMicroTime(time.Now().Add(-time.Second)))},
 	})
 }
@@ -142,11 +142,11 @@ func (s *simulator) watchCanary(w http.ResponseWriter, r *http.Request) {
 func (s *simulator) serveEmptyConfigMaps(w http.ResponseWriter, r *http.Request) {
 	s.tenantOf(r.Context()).probedByScaler.Store(true)
 	if !r.URL.Query().Has("watch") {
-		writeObject(w, r, &corev1.ConfigMapList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMapList"}})
+		writeObject(w, r, &corev1.ConfigMapList{APIVersion: "v1", Kind: "ConfigMapList"})
 		return
 	}
 	writeEvent(w, watch.Bookmark, &corev1.ConfigMap{
-		TypeMeta: configMapType, ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"}},
+		TypeMeta: configMapType, Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"},
 	})
 }
 

@@ -76,9 +76,9 @@ func newNode(i int) *corev1.Node {
 		corev1.ResourcePods: resource.MustParse("110"),
 	}
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: nodeName(i), Labels: map[string]string{
+		Name: nodeName(i), Labels: map[string]string{
 			corev1.LabelHostname: nodeName(i), corev1.LabelTopologyZone: fmt.Sprint("zone-", i%3),
-		}},
+		},
 		Status: corev1.NodeStatus{
 			Capacity: capacity, Allocatable: capacity, NodeInfo: corev1.NodeSystemInfo{KubeletVersion: component.DefaultVersion},
 			Addresses: []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: address(nodeNetwork, i).String()}},
@@ -98,7 +98,7 @@ func (p *metaCluster) createShared(ctx context.Context, tenants int) error {
 		return err
 	}
 	secret := func(name string, data map[string]string) error {
-		return p.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: fleetNamespace, Name: name}, StringData: data})
+		return p.Create(ctx, &corev1.Secret{Namespace: fleetNamespace, Name: name, StringData: data})
 	}
 	return errors.Join(secret("backup-key", map[string]string{"key": identity.String()}),
 		secret("backup-s3", map[string]string{agentapi.AccessKeyIDFile: "unused", agentapi.SecretAccessKeyFile: "unused"}))

@@ -50,7 +50,7 @@ func (r *benchRun) createFleet(ctx context.Context) error {
 		return err
 	}
 	for i := range nodeCount(r.tenants) {
-		if err := r.awaitReady(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(i)}}); err != nil {
+		if err := r.awaitReady(ctx, &corev1.Node{Name: nodeName(i)}); err != nil {
 			return err
 		}
 	}

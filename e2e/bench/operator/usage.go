@@ -93,13 +93,13 @@ func (s *simulator) servePodMetrics(w http.ResponseWriter, r *http.Request) {
 	}
 	at := time.Now().Truncate(metricsResolution)
 	list := metricsv1beta1.PodMetricsList{
-		TypeMeta: metav1.TypeMeta{APIVersion: metricsv1beta1.SchemeGroupVersion.String(), Kind: "PodMetricsList"},
+		APIVersion: metricsv1beta1.SchemeGroupVersion.String(), Kind: "PodMetricsList",
 	}
 	for _, pod := range pods {
 		u := s.usage(pod, at)
 		list.Items = append(list.Items, metricsv1beta1.PodMetrics{
-			ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, Labels: pod.Labels},
-			Timestamp:  metav1.NewTime(at), Window: metav1.Duration{Duration: metricsResolution},
+			Namespace: pod.Namespace, Name: pod.Name, Labels: pod.Labels,
+			Timestamp: metav1.NewTime(at), Window: metav1.Duration{Duration: metricsResolution},
 			Containers: []metricsv1beta1.ContainerMetrics{{Name: pod.Spec.Containers[0].Name, Usage: corev1.ResourceList{
 				corev1.ResourceCPU:    *resource.NewMilliQuantity(u.milliCPU, resource.DecimalSI),
 				corev1.ResourceMemory: *resource.NewQuantity(u.workingSet, resource.BinarySI),

@@ -160,9 +160,8 @@ func (w workloads) createPod(ctx context.Context, pod *corev1.Pod, templates []c
 		claim := templates[i].DeepCopy()
 		claim.Namespace, claim.Name, claim.Labels = pod.Namespace, claim.Name+"-"+pod.Name, labels.Merge(claim.Labels, pod.Labels)
 		claim.Spec.VolumeName = pod.Namespace + "-" + claim.Name
-		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: templates[i].Name, VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name},
-		}})
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: templates[i].Name,
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name}})
 		err := w.Create(ctx, claim)
 		if err == nil {
 			claim.Status = corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: claim.Spec.Resources.Requests}

@@ -76,7 +76,7 @@ func (b *apiBench) prepare(ctx context.Context, paths programs) error {
 		return err
 	}
 	_, err := kubernetes.NewForConfigOrDie(b.admin.config).RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "users"}, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
+		Name: "users", RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects: []rbacv1.Subject{{Kind: rbacv1.GroupKind, Name: "users"}},
 	}, metav1.CreateOptions{})
 	return errors.Join(err, load.Fill(ctx, b.admin.config, load.APIServer, b.objects, loadBytes),

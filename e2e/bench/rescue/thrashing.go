@@ -25,9 +25,7 @@ type thrashing struct {
 
 func newThrashing(i int, random *rand.Rand) thrashing {
 	return thrashing{
-		Thrasher: load.Thrasher{
-			Name: fmt.Sprint("thrash-", i), Kind: []string{"Deployment", "StatefulSet"}[i%2], Probes: i/2%2 == 0, LimitMiB: 320 + random.IntN(192),
-		},
+		Name: fmt.Sprint("thrash-", i), Kind: []string{"Deployment", "StatefulSet"}[i%2], Probes: i/2%2 == 0, LimitMiB: 320 + random.IntN(192),
 		warmUp: time.Duration(10+random.IntN(15)) * time.Second,
 	}
 }

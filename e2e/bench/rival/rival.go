@@ -104,7 +104,7 @@ func ensureCertificates(ctx context.Context, client kubernetes.Interface, now ti
 		return err
 	}
 	_, err = client.CoreV1().Secrets(Namespace).Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: certificates}, Data: files,
+		Name: certificates, Data: files,
 	}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("storing the certificates of VPA's admission controller: %w", err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestImagesAreOurBuilds(t *testing.T) {
-	updater := component.Built{Component: component.Component{Name: "vpa-updater", Version: "v1.2.3"}, Hash: "abc"}
+	updater := component.Built{Name: "vpa-updater", Version: "v1.2.3", Hash: "abc"}
 	built := map[string]component.Built{updater.Name: updater}
 	got, err := withImages("image: registry.k8s.io/autoscaling/vpa-updater:1.2.3\n", built)
 	if want := "image: metapilot.local/vpa-updater:v1.2.3-abc\n"; err != nil || got != want {

@@ -66,7 +66,7 @@ func load(ctx context.Context, api kubernetes.Interface, round int) ([]float64, 
 	clients, ctx := errgroup.WithContext(ctx)
 	for client := range loadClients {
 		clients.Go(func() error {
-			own := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("load-%d-%d", round, client)}}
+			own := &corev1.ConfigMap{Name: fmt.Sprintf("load-%d-%d", round, client)}
 			_, err := configMaps.Create(ctx, own, metav1.CreateOptions{})
 			ticks := time.Tick(requestPeriod)
 			for i := 0; i < requestsPerClient && err == nil; i++ {

@@ -57,10 +57,8 @@ func IsListed(ctx context.Context, client kubernetes.Interface, pod *corev1.Pod)
 // NewPod returns a pod for IsListed.
 func NewPod(name string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: name, Namespace: metav1.NamespaceDefault, Labels: map[string]string{"name": name},
-			Annotations: map[string]string{"padding": strings.Repeat("x", 2048)},
-		},
-		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
+		Name: name, Namespace: metav1.NamespaceDefault, Labels: map[string]string{"name": name},
+		Annotations: map[string]string{"padding": strings.Repeat("x", 2048)},
+		Spec:        corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
 	}
 }

@@ -72,7 +72,7 @@ func clientTLS(ctx context.Context, kube kubernetes.Interface, namespace, caSecr
 func expose(ctx context.Context, kube kubernetes.Interface, namespace, pod string) (string, error) {
 	services := kube.CoreV1().Services(namespace)
 	service, err := services.Create(ctx, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: "writer-" + pod},
+		Name: "writer-" + pod,
 		Spec: corev1.ServiceSpec{
 			Type: corev1.ServiceTypeNodePort, PublishNotReadyAddresses: true,
 			Selector: map[string]string{appsv1.StatefulSetPodNameLabel: pod}, Ports: []corev1.ServicePort{{Port: 2379}},

@@ -167,7 +167,7 @@ func (tc *Tenant) Reconnect() {
 // CreateMarker creates a marker ConfigMap in the tenant.
 func (tc *Tenant) CreateMarker(key string) {
 	tc.Helper()
-	_, err := tc.API.CoreV1().ConfigMaps("default").Create(tc.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: key}}, metav1.CreateOptions{})
+	_, err := tc.API.CoreV1().ConfigMaps("default").Create(tc.Context(), &corev1.ConfigMap{Name: key}, metav1.CreateOptions{})
 	if err != nil {
 		tc.Fatalf("writing into the tenant: %v", err)
 	}

@@ -83,7 +83,7 @@ func (c *Cluster) MustWork() {
 		return out == "web\n", fmt.Sprint(out, err)
 	})
 	c.Eventually("the webhook denies a request", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
-		denied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "a", Labels: map[string]string{"denied": "true"}}}
+		denied := &corev1.ConfigMap{GenerateName: "a", Labels: map[string]string{"denied": "true"}}
 		_, err := c.API.CoreV1().ConfigMaps("default").Create(ctx, denied, metav1.CreateOptions{})
 		return strings.Contains(fmt.Sprint(err), "denied by the test webhook"), fmt.Sprint(err)
 	})

@@ -95,9 +95,8 @@ func (c *Client) Connect(config *rest.Config) error {
 }
 
 func configFor(server *rest.Config, credential Credential, keepAlive bool) (*rest.Config, error) {
-	tlsConfig, err := rest.TLSConfigFor(&rest.Config{TLSClientConfig: rest.TLSClientConfig{
-		ServerName: server.ServerName, CAData: server.CAData, CertData: credential.Cert, KeyData: credential.Key,
-	}})
+	tlsConfig, err := rest.TLSConfigFor(&rest.Config{
+		ServerName: server.ServerName, CAData: server.CAData, CertData: credential.Cert, KeyData: credential.Key})
 	return &rest.Config{
 		Host: server.Host, BearerToken: credential.Token, QPS: -1, UserAgent: "soak-checker", WarningHandler: rest.NoWarnings{},
 		Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: !keepAlive, IdleConnTimeout: time.Minute},

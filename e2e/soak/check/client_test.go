@@ -19,10 +19,10 @@ var must = require.NoError
 func TestClientOnAPIServer(t *testing.T) {
 	ctx, config := t.Context(), testenv.Start(t, testenv.Options{}).Config
 	core := kubernetes.NewForConfigOrDie(config).CoreV1()
-	_, err := core.Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}}, metav1.CreateOptions{})
+	_, err := core.Namespaces().Create(ctx, &corev1.Namespace{Name: Namespace}, metav1.CreateOptions{})
 	must(t, err)
 	accounts := core.ServiceAccounts(Namespace)
-	_, err = accounts.Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
+	_, err = accounts.Create(ctx, &corev1.ServiceAccount{Name: "default"}, metav1.CreateOptions{})
 	must(t, err)
 	token, err := accounts.CreateToken(ctx, "default", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	must(t, err)

@@ -62,9 +62,8 @@ func deletion(reported string, object ...string) action {
 func flood(name string, count int, fill func(*corev1.ConfigMap)) action {
 	return action{name: name, undo: kubectl("delete", "--raw", "/api/v1/namespaces/default/configmaps?labelSelector=careless"), do: func(tc tenant) {
 		for i := range count {
-			m := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
-				Name: fmt.Sprint("large-", i), Labels: map[string]string{"metapilot.io/addon": "reports", "careless": "true"},
-			}}
+			m := &corev1.ConfigMap{
+				Name: fmt.Sprint("large-", i), Labels: map[string]string{"metapilot.io/addon": "reports", "careless": "true"}}
 			fill(m)
 			_, err := tc.API.CoreV1().ConfigMaps("default").Create(tc.Context(), m, metav1.CreateOptions{})
 			tc.must(err)

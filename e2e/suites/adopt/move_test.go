@@ -21,8 +21,8 @@ import (
 func TestExportedTenantIsAdopted(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tc := hosted.New(s, "mover", "  encryption: {}\n  etcd: {dedicated: [events]}")
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "password"}, StringData: map[string]string{"value": "hunter2"}}
-	event := &corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "kept"}, InvolvedObject: corev1.ObjectReference{Namespace: "default"}}
+	secret := &corev1.Secret{Name: "password", StringData: map[string]string{"value": "hunter2"}}
+	event := &corev1.Event{Name: "kept", InvolvedObject: corev1.ObjectReference{Namespace: "default"}}
 	_, secretErr := tc.API.CoreV1().Secrets("default").Create(t.Context(), secret, metav1.CreateOptions{})
 	if _, err := tc.API.CoreV1().Events("default").Create(t.Context(), event, metav1.CreateOptions{}); err != nil || secretErr != nil {
 		t.Fatal(err, secretErr)
@@ -66,7 +66,7 @@ func writeUntilRefused(ctx context.Context, api *kubernetes.Clientset) <-chan st
 	last := make(chan string, 1)
 	go func() {
 		for n := 1; ; n++ {
-			marker := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("marker-", n)}}
+			marker := &corev1.ConfigMap{Name: fmt.Sprint("marker-", n)}
 			if _, err := api.CoreV1().ConfigMaps("default").Create(ctx, marker, metav1.CreateOptions{}); err != nil {
 				last <- fmt.Sprint("marker-", n-1)
 				return

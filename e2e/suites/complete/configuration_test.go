@@ -72,7 +72,7 @@ func nodesAreRestricted(t *testing.T, tc *hosted.Tenant) {
 	config := rest.CopyConfig(tc.Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: "system:node:one", Groups: []string{"system:nodes"}}
 	_, err := kubernetes.NewForConfigOrDie(config).CoreV1().Nodes().Create(t.Context(),
-		&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "other"}}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		&corev1.Node{Name: "other"}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 	if err == nil || !strings.Contains(err.Error(), "is not allowed to modify node") {
 		t.Errorf("NodeRestriction did not refuse one node to create another: %v", err)
 	}

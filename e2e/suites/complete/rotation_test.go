@@ -22,7 +22,7 @@ const rotationTimeout = 15 * time.Minute
 func TestEncryptionAndRotation(t *testing.T) {
 	s := scenario.New(t)
 	tc := hosted.New(s, "rotated", "  etcd: {members: 3}\n")
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "old"}, StringData: map[string]string{"text": "marker"}}
+	secret := &corev1.Secret{Name: "old", StringData: map[string]string{"text": "marker"}}
 	if _, err := tc.API.CoreV1().Secrets("default").Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

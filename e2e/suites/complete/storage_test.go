@@ -19,7 +19,7 @@ func TestDedicatedEtcdAndHibernation(t *testing.T) {
 	tc := hosted.New(s, "sleepy", "  etcd: {dedicated: [events, leases]}")
 	tc.CreateMarker("before")
 	event := &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Name: "kept"},
+		Name:           "kept",
 		InvolvedObject: corev1.ObjectReference{Kind: "ConfigMap", Namespace: "default", Name: "before"},
 	}
 	events := tc.API.CoreV1().Events("default")

@@ -70,7 +70,7 @@ func TestConsoleInTheCluster(t *testing.T) {
 	tc := hosted.New(s, "viewed", "  apiGateway: {}\n")
 	const password = "correct-horse-battery"
 	_, err := tc.API.CoreV1().Secrets("default").Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: "database"}, StringData: map[string]string{"password": password},
+		Name: "database", StringData: map[string]string{"password": password},
 	}, metav1.CreateOptions{})
 	must(s, err)
 	s.Kubectl("create", "serviceaccount", "viewer")

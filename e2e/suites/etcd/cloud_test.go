@@ -198,7 +198,7 @@ func (tc cloudTenant) mustWork(step string) {
 		node, err := nodes.Get(ctx, step, metav1.GetOptions{})
 		if err != nil {
 			taint := corev1.Taint{Key: "node.cloudprovider.kubernetes.io/uninitialized", Value: "true", Effect: corev1.TaintEffectNoSchedule}
-			node = &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: step}, Spec: corev1.NodeSpec{Taints: []corev1.Taint{taint}}}
+			node = &corev1.Node{Name: step, Spec: corev1.NodeSpec{Taints: []corev1.Taint{taint}}}
 			_, err = nodes.Create(ctx, node, metav1.CreateOptions{})
 		}
 		initialized := node.Spec.ProviderID == "example://north/"+step

@@ -217,7 +217,7 @@ func TestTenantRollsBackABadFlag(t *testing.T) {
 func fillQuota(tc *hosted.Tenant) {
 	tc.Helper()
 	filler := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "filler-"}, Data: map[string]string{"x": strings.Repeat("x", 900_000)},
+		GenerateName: "filler-", Data: map[string]string{"x": strings.Repeat("x", 900_000)},
 	}
 	tc.Eventually("the quota is used up", limit, func(ctx context.Context) (bool, string) {
 		_, err := tc.API.CoreV1().ConfigMaps("default").Create(ctx, filler, metav1.CreateOptions{})

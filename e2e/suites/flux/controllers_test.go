@@ -95,7 +95,7 @@ func removeFlux(ctx context.Context, s *scenario.Scenario) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range strings.Fields(all) {
+	for name := range strings.FieldsSeq(all) {
 		if _, err := s.TryKubectl(ctx, "--namespace", home, "patch", name, "--type=merge", "--patch", `{"spec":{"suspend":true}}`); err != nil {
 			return fmt.Errorf("suspending %s: %w", name, err)
 		}

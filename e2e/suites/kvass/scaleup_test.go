@@ -47,7 +47,7 @@ func TestScaleUpThroughShardsAndThanos(t *testing.T) {
 	// The first row ends at 10 nodes. A count may be taken during this loop, and only a much larger one replaces it.
 	aboveFirstRow := regexp.MustCompile(`with (1[1-9]|20) nodes`)
 	for i := range 20 {
-		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("node-", i)}}
+		node := &corev1.Node{Name: fmt.Sprint("node-", i)}
 		if _, err := tc.API.CoreV1().Nodes().Create(s.Context(), node, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}

@@ -397,7 +397,7 @@ func reachable(t *testing.T, metacluster string) string {
 // take gives the machine a link taken0 with the address.
 func take(t *testing.T, cidr string) {
 	t.Helper()
-	link := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "taken0"}, PeerName: "taken1"}
+	link := &netlink.Veth{Name: "taken0", PeerName: "taken1"}
 	if err := netlink.LinkAdd(link); err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func startNodes(tc *hosted.Tenant, count int) {
 	capacity := corev1.ResourceList{"cpu": resource.MustParse("32"), "memory": resource.MustParse("256Gi"), "pods": resource.MustParse("110")}
 	for i := range count {
 		_, err := tc.API.CoreV1().Nodes().Create(tc.Context(), &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("node-", i)}, Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
+			Name: fmt.Sprint("node-", i), Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
 		}, metav1.CreateOptions{})
 		noError(tc, err)
 	}

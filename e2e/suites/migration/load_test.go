@@ -68,7 +68,7 @@ func (b *busyTenant) churn(ctx context.Context) {
 	core := b.API.CoreV1()
 	for i := 0; ctx.Err() == nil; i++ {
 		start, name := time.Now(), fmt.Sprint("written-", i)
-		configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		configMap := &corev1.ConfigMap{Name: name}
 		if _, err := core.ConfigMaps("default").Create(ctx, configMap, metav1.CreateOptions{}); err == nil {
 			b.acknowledged = append(b.acknowledged, name)
 		}

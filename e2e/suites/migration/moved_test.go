@@ -44,7 +44,7 @@ func TestTenantMovesBackToItsOwnEtcd(t *testing.T) {
 	b.createTarget()
 	b.etcd("migrate", b.Name, "next", "--soak=0s")
 	b.Kubectl("wait", "etcdmigrations", "--all", "--for=condition=Ready", "--timeout=2m")
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "early"}, StringData: map[string]string{"key": "value"}}
+	secret := &corev1.Secret{Name: "early", StringData: map[string]string{"key": "value"}}
 	_, err := b.API.CoreV1().Secrets("default").Create(b.Context(), secret, metav1.CreateOptions{})
 	noError(b.Tenant, err)
 
@@ -57,7 +57,7 @@ func TestTenantMovesBackToItsOwnEtcd(t *testing.T) {
 }
 
 func (b *busyTenant) secretSurvivesRotationAndRestore() {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "early"}, StringData: map[string]string{"key": "value"}}
+	secret := &corev1.Secret{Name: "early", StringData: map[string]string{"key": "value"}}
 	_, err := b.API.CoreV1().Secrets("default").Create(b.Context(), secret, metav1.CreateOptions{})
 	noError(b.Tenant, err)
 	beforeRotation := quietMoment()

@@ -146,8 +146,8 @@ func newLearnerScenario(t *testing.T) mirrorScenario {
 	}, time.Now())
 	if err == nil {
 		_, err = secrets.Create(t.Context(), &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Name: "learner-peer"},
-			Data:       map[string][]byte{"ca.crt": ca.Cert, "tls.crt": pair.Cert, "tls.key": pair.Key},
+			Name: "learner-peer",
+			Data: map[string][]byte{"ca.crt": ca.Cert, "tls.crt": pair.Cert, "tls.key": pair.Key},
 		}, metav1.CreateOptions{})
 	}
 	if err != nil {

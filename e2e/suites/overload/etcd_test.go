@@ -34,7 +34,7 @@ func TestEtcdGateway(t *testing.T) {
 		t.Errorf("the replicas were %s before a rule changed, and are %s", replicas, after)
 	}
 
-	for _, replica := range strings.Fields(replicas) {
+	for replica := range strings.FieldsSeq(replicas) {
 		name, _, _ := strings.Cut(replica, "/")
 		s.Kubectl("--namespace", tc.Home, "delete", "pod", name, "--grace-period=0", "--force")
 		s.Eventually("a new replica has the rules", hosted.ReadyTimeout, func(context.Context) (bool, string) {
@@ -71,7 +71,7 @@ func awaitLimitedEvents(tc *hosted.Tenant) {
 	tc.Helper()
 	tc.Eventually("events are limited", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		event := &corev1.Event{
-			ObjectMeta: metav1.ObjectMeta{GenerateName: "flood-"}, InvolvedObject: corev1.ObjectReference{Namespace: "default"},
+			GenerateName: "flood-", InvolvedObject: corev1.ObjectReference{Namespace: "default"},
 		}
 		var err error
 		for i := 0; i < 5 && err == nil; i++ {

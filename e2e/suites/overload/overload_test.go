@@ -173,7 +173,7 @@ func TestWorkerAndClientsUseTheGateway(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer watch.Stop()
-	_, err = configMaps.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "watched"}}, metav1.CreateOptions{})
+	_, err = configMaps.Create(t.Context(), &corev1.ConfigMap{Name: "watched"}, metav1.CreateOptions{})
 	if event := <-watch.ResultChan(); event.Type != "ADDED" {
 		t.Errorf("the watch delivered %v; the create returned %v", event, err)
 	}

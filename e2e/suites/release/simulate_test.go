@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/utils/ptr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/scenario"
@@ -29,8 +28,8 @@ func simulate(s *scenario.Scenario, metapilot cli) {
 	from := time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 	header := snapshot.Header{From: from, To: from.Add(24 * time.Hour), StepSeconds: 300, AdviceSeconds: 1800}
 	var size v1alpha1.Size
-	size.Requests.CPU, size.Requests.Memory = ptr.To(resource.MustParse("1")), ptr.To(resource.MustParse("1Gi"))
-	size.Limits.Memory = ptr.To(resource.MustParse("2Gi"))
+	size.Requests.CPU, size.Requests.Memory = new(resource.MustParse("1")), new(resource.MustParse("1Gi"))
+	size.Limits.Memory = new(resource.MustParse("2Gi"))
 	var day bytes.Buffer
 	w, err := snapshot.NewWriter(&day, header)
 	if err != nil {

@@ -74,7 +74,7 @@ func newOtherControlPlane(t *testing.T, o otheroperator.Operator) otherControlPl
 	cp.must(err)
 	image, err := cp.Cluster.Render(`{{image "workload"}}`)
 	cp.must(err)
-	owner := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: cp.Namespace, Name: "owner"}}
+	owner := &corev1.ConfigMap{Namespace: cp.Namespace, Name: "owner"}
 	cp.must(c.Create(t.Context(), owner))
 	memory := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi")}
 	workloads := o.Render(owner, corev1.Container{

@@ -137,7 +137,7 @@ spec:
 func deployment() *appsv1.Deployment {
 	two, labels := int32(2), map[string]string{"app": "hello"}
 	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: "hello"},
+		Name: "hello",
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &two, Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{

@@ -14,7 +14,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
-	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
@@ -56,7 +55,7 @@ func TestCursorReadsALargeScopeExactly(t *testing.T) {
 		_, err := client.Txn(t.Context()).Then(puts...).Commit()
 		must(t, err)
 	}
-	c, err := (&Cluster{Etcd: agentapi.Etcd{Endpoints: etcd.Endpoints()}}).Connect(t.Context())
+	c, err := (&Cluster{Endpoints: etcd.Endpoints()}).Connect(t.Context())
 	must(t, err)
 	defer c.Close()
 	for _, prefix := range []string{"", pods} {

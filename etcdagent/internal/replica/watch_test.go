@@ -11,7 +11,6 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
@@ -61,7 +60,7 @@ func TestAssembler(t *testing.T) {
 
 func TestReplaySplitsARevisionAboveItsQueue(t *testing.T) {
 	etcd := etcdtest.Start(t, etcdtest.Options{})
-	m, err := (&Cluster{Etcd: agentapi.Etcd{Endpoints: etcd.Endpoints()}}).Connect(t.Context())
+	m, err := (&Cluster{Endpoints: etcd.Endpoints()}).Connect(t.Context())
 	must(t, err)
 	defer m.Close()
 	var puts []clientv3.Op

@@ -92,7 +92,7 @@ func (s *Store) readManifest(ctx context.Context, id string) (Snapshot, error) {
 	case err == nil || !IsDamage(err):
 		return snapshot, err
 	}
-	return Snapshot{Manifest: format.Manifest{ID: id}, Damage: err}, nil
+	return Snapshot{ID: id, Damage: err}, nil
 }
 
 // IsDamage reports whether an error means that an object is missing or unusable, rather than inaccessible.

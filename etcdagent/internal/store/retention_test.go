@@ -152,7 +152,7 @@ func TestRetentionSparesRunningUploadsAndOtherOwners(t *testing.T) {
 	for _, name := range append(spared, SnapshotName(abandoned)) {
 		require.NoError(t, s.Put(t.Context(), name, strings.NewReader("x"), 1))
 	}
-	require.NoError(t, s.PutManifest(t.Context(), format.Manifest{ID: foreign, Origin: format.Origin{Owner: "other"}, SizeBytes: 1}))
+	require.NoError(t, s.PutManifest(t.Context(), format.Manifest{ID: foreign, Owner: "other", SizeBytes: 1}))
 	require.NoError(t, s.Prune(t.Context(), Retention{Chains: 1}, head.Snapshot, time.Now(), nil))
 	wantStored(t, s, true, slices.Concat(spared, chains[3], []string{ManifestName(foreign)})...)
 	wantStored(t, s, false, append(slices.Concat(chains[:3]...), SnapshotName(abandoned))...)

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/metapilot/metapilot/etcdagent/internal/format"
 )
 
 func TestTiersAfterTwoMonths(t *testing.T) {
@@ -23,7 +21,7 @@ func TestTiersAfterTwoMonths(t *testing.T) {
 		var stored []Snapshot
 		var got []string
 		for now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); now.Month() < 3 || now.Hour() < 12; now = now.Add(6 * time.Hour) {
-			next := Snapshot{Manifest: format.Manifest{ID: now.Format("01-02 15"), Time: now}}
+			next := Snapshot{ID: now.Format("01-02 15"), Time: now}
 			if next.ID == "02-27 00" {
 				next.StoredBytes = -1
 			}

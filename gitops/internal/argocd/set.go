@@ -17,7 +17,7 @@ func ApplySet(r *build.Repository, o *build.Object) (built build.Result) {
 	applications, err := appset.Expand(o.Unstructured, generatorFiles{r})
 	built.Local = err == nil && len(applications) == 0 // Otherwise each Application reports whether it is local.
 	for _, u := range applications {
-		built.Objects = append(built.Objects, build.Object{Unstructured: u, Place: build.Place{File: o.File}, Entry: o.Entry, Unknown: o.Unknown})
+		built.Objects = append(built.Objects, build.Object{Unstructured: u, File: o.File, Entry: o.Entry, Unknown: o.Unknown})
 	}
 	for _, one := range build.SplitErrors(err) {
 		usesUnknownFunction := strings.Contains(one.Error(), "not defined")

@@ -57,7 +57,7 @@ func NewFailure(err error) (f Failure) {
 	for _, one := range SplitErrors(err) {
 		var u NotRenderedError
 		if !errors.As(one, &u) {
-			return Failure{UnrenderedPart: rendered.UnrenderedPart{Err: f.Err}}
+			return Failure{Err: f.Err}
 		}
 		f.Class, f.Remedy = u.class, u.remedy
 	}

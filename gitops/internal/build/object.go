@@ -72,7 +72,7 @@ func Parse(name string, text []byte) ([]Object, error) {
 	decoded, err := manifest.Decode(name, text)
 	all := make([]Object, len(decoded))
 	for i, o := range decoded {
-		all[i] = Object{Unstructured: o.Unstructured, Place: Place{File: name, Root: o.Node}, Entry: name}
+		all[i] = Object{Unstructured: o.Unstructured, File: name, Root: o.Node, Entry: name}
 	}
 	return all, err
 }

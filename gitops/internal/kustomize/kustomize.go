@@ -155,7 +155,7 @@ func toObject(r *build.Repository, res *resource.Resource, refs *References, fil
 		return o, err
 	}
 	written := r.Original(file)
-	o = build.Object{Place: build.Place{File: written}, Patches: refs.patches, Homes: []build.Home{{Folder: path.Dir(written), Kustomization: written}}}
+	o = build.Object{File: written, Patches: refs.patches, Homes: []build.Home{{Folder: path.Dir(written), Kustomization: written}}}
 	if o.Unstructured, err = fromResource(res); err != nil {
 		return o, err
 	}
@@ -253,7 +253,7 @@ func Transform(r *build.Repository, s *source.Files, folder string, objects []bu
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", overlay.File, err)
 		}
-		o := unmark(u, objects, build.Object{Place: build.Place{File: overlay.File}, Entry: folder})
+		o := unmark(u, objects, build.Object{File: overlay.File, Entry: folder})
 		o.Patches = slices.Concat(o.Patches, refs.patches, []string{overlay.File})
 		transformed[i] = o
 	}

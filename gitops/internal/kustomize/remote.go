@@ -142,7 +142,7 @@ func (c *References) addPatchTargetsIn(file string, k *types.Kustomization) {
 		}
 		for _, d := range documents {
 			raw, _ := yaml.Marshal(d.Object) // It was decoded from YAML.
-			id := resid.ResId{Gvk: resid.Gvk{Group: d.GroupVersionKind().Group, Kind: d.GetKind()}, Name: regexp.QuoteMeta(d.GetName()), Namespace: d.GetNamespace()}
+			id := resid.ResId{Group: d.GroupVersionKind().Group, Kind: d.GetKind(), Name: regexp.QuoteMeta(d.GetName()), Namespace: d.GetNamespace()}
 			targeted = append(targeted, types.Patch{Patch: string(raw), Target: &types.Selector{ResId: id}, Options: p.Options})
 			c.notePatch(&types.Selector{ResId: id})
 		}
@@ -165,8 +165,8 @@ func (c *References) droppedFailure(folder string, built []build.Object) []build
 	if len(c.dropped) == 0 {
 		return nil
 	}
-	merged := build.Failure{Entry: folder}
-	merged.Key = "dropped"
+	merged := build.Failure{Entry: folder,
+		Key: "dropped"}
 	merged.Class, merged.Remedy = rendered.NotRenderable, c.dropped[0].Remedy
 	merged.Subject, merged.File = c.dropped[0].Subject, c.dropped[0].File
 	merged.Evidence = []string{} // Not nil, or it would later default to Paths, which include the patches.

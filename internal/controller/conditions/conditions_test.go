@@ -26,8 +26,8 @@ var (
 
 func object(stored ...metav1.Condition) *v1alpha1.TenantCluster {
 	return &v1alpha1.TenantCluster{
-		ObjectMeta: metav1.ObjectMeta{Name: "one", Generation: 2},
-		Status:     v1alpha1.TenantClusterStatus{ObservedGeneration: 2, Conditions: stored},
+		Name: "one", Generation: 2,
+		Status: v1alpha1.TenantClusterStatus{ObservedGeneration: 2, Conditions: stored},
 	}
 }
 

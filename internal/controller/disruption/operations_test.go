@@ -16,7 +16,7 @@ var rewrite = flag.Bool("rewrite", false, "rewrite the table in the docs")
 func objects() (*v1alpha1.TenantCluster, *v1alpha1.EtcdCluster) {
 	t, ec := &v1alpha1.TenantCluster{}, &v1alpha1.EtcdCluster{}
 	t.Name, t.Spec.Etcd.Members, ec.Name, ec.Spec.Tenant, ec.Status.Replicas = "a", 3, "a", &v1alpha1.TenantEtcd{}, new(int32(3))
-	t.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: "events"}}}
+	t.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{Resource: "events"}}
 	return t, ec
 }
 

@@ -41,7 +41,7 @@ func start(t *testing.T, r reconcile.Func) (event func(name string)) {
 	}
 	go func() { _ = c.Start(t.Context()) }()
 	<-ready
-	return func(name string) { queue.Add(reconcile.Request{NamespacedName: client.ObjectKey{Name: name}}) }
+	return func(name string) { queue.Add(reconcile.Request{Name: name}) }
 }
 
 func await(t *testing.T, what string, done func() bool) {

@@ -11,7 +11,6 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,7 +25,7 @@ func TestSecureMetricsNeedAnAuthorizedToken(t *testing.T) {
 	c, err := client.New(env.Config, client.Options{})
 	must(t, err)
 	token := func(name string) string {
-		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+		account := &corev1.ServiceAccount{Namespace: "default", Name: name}
 		request := &authenticationv1.TokenRequest{}
 		must(t, c.Create(t.Context(), account))
 		must(t, c.SubResource("token").Create(t.Context(), account, request))
@@ -34,7 +33,7 @@ func TestSecureMetricsNeedAnAuthorizedToken(t *testing.T) {
 	}
 	reader, stranger := token("reader"), token("stranger")
 	must(t, c.Create(t.Context(), &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "reader"}, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "system:monitoring"},
+		Name: "reader", RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "system:monitoring"},
 		Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: "default", Name: "reader"}},
 	}))
 	o := parse(t, "--metrics-secure")

@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	managerconfig "sigs.k8s.io/controller-runtime/pkg/config"
@@ -36,7 +35,7 @@ func (o *Options) Lease(name string) *coordinationv1.Lease {
 		}
 		namespace = strings.TrimSpace(string(own))
 	}
-	return &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	return &coordinationv1.Lease{Namespace: namespace, Name: name}
 }
 
 // shutdownTimeout is short because a worker can hang on a closed queue in controller-runtime v0.24.1, which delays the
@@ -76,7 +75,7 @@ func (o *Options) Manager(name string, cacheOptions cache.Options, add ...func(*
 		LeaderElection: o.election.Enable, LeaderElectionID: lease, LeaderElectionNamespace: o.namespace,
 		LeaderElectionReleaseOnCancel: o.election.ReleaseOnCancel, LeaseDuration: &o.election.LeaseDuration,
 		RenewDeadline: &o.election.RenewDeadline, RetryPeriod: &o.election.RetryPeriod,
-		GracefulShutdownTimeout: ptr.To(shutdownTimeout), Controller: managerconfig.Controller{CacheSyncTimeout: cacheSyncTimeout},
+		GracefulShutdownTimeout: new(shutdownTimeout), Controller: managerconfig.Controller{CacheSyncTimeout: cacheSyncTimeout},
 	})
 	if err == nil && o.Shard() != nil {
 		err = o.Shard().SetupWithManager(m)

@@ -32,7 +32,7 @@ func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool, rules []sha
 	o.sharding.tenant = &v1alpha1.TenantCluster{}
 	if metadataOnly {
 		o.sharding.tenant = &metav1.PartialObjectMetadata{
-			TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster"},
+			APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster",
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -33,7 +32,7 @@ func newClient(t *testing.T, objects ...client.Object) client.WithWatch {
 }
 
 func namespace(name string, labels map[string]string) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
+	return &corev1.Namespace{Name: name, Labels: labels}
 }
 
 func countBindings(t *testing.T, c client.Reader) int {
@@ -101,10 +100,9 @@ func TestUnreadableSecretsDoNotAppearMissing(t *testing.T) {
 func TestCacheHoldsAndServesOnlyManagedSecrets(t *testing.T) {
 	cached := toolscache.NewStore(toolscache.MetaNamespaceKeyFunc)
 	for name, label := range map[string]string{"tenant": v1alpha1.TenantLabel, "etcd": v1alpha1.EtcdClusterLabel, "helm": "owner"} {
-		secret := &corev1.Secret{Data: map[string][]byte{"key": []byte("secret")}, ObjectMeta: metav1.ObjectMeta{
+		secret := &corev1.Secret{Data: map[string][]byte{"key": []byte("secret")},
 			Namespace: "listed", Name: name, Labels: map[string]string{label: "a"},
-			Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: "secret"},
-		}}
+			Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: "secret"}}
 		trimmed, err := trim(secret)
 		require.NoError(t, err, cached.Add(trimmed))
 		if name == "helm" && len(secret.Data)+len(secret.Annotations) > 0 {

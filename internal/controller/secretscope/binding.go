@@ -38,10 +38,8 @@ type binder struct {
 
 func (b binder) desired(namespace string) *rbacv1.RoleBinding {
 	return &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: bindingName, Finalizers: []string{bindingFinalizer},
-			Labels: map[string]string{"app.kubernetes.io/managed-by": "metapilot"},
-		},
+		Namespace: namespace, Name: bindingName, Finalizers: []string{bindingFinalizer},
+		Labels:  map[string]string{"app.kubernetes.io/managed-by": "metapilot"},
 		RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: bindingName},
 		Subjects: []rbacv1.Subject{
 			{Kind: rbacv1.ServiceAccountKind, Namespace: b.scope.Account.Namespace, Name: b.scope.Account.Name},

@@ -71,8 +71,8 @@ func (r *revoker) setupWithManager(m ctrl.Manager) error {
 
 func bindingsOfTenant(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{
-		{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: bindingName}},
-		{NamespacedName: client.ObjectKey{Namespace: o.(*v1alpha1.TenantCluster).Status.Namespace, Name: bindingName}},
+		{Namespace: o.GetNamespace(), Name: bindingName},
+		{Namespace: o.(*v1alpha1.TenantCluster).Status.Namespace, Name: bindingName},
 	}
 }
 

@@ -14,12 +14,12 @@ import (
 )
 
 func TestBindingLastsOnlyWhileItIsNeededAndUnchanged(t *testing.T) {
-	tenant := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "listed", Name: "shop"}}
+	tenant := &v1alpha1.TenantCluster{Namespace: "listed", Name: "shop"}
 	etcdIn := func(namespace string) client.Object {
-		return &v1alpha1.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "locks"}}
+		return &v1alpha1.EtcdCluster{Namespace: namespace, Name: "locks"}
 	}
 	secretWith := func(finalizer string) client.Object {
-		return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: tenantName, Name: "ca", Finalizers: []string{finalizer}}}
+		return &corev1.Secret{Namespace: tenantName, Name: "ca", Finalizers: []string{finalizer}}
 	}
 	addSubject := func(b *rbacv1.RoleBinding) {
 		b.Subjects = append(b.Subjects, rbacv1.Subject{Kind: rbacv1.UserKind, Name: "alice"})
@@ -54,7 +54,7 @@ func TestBindingLastsOnlyWhileItIsNeededAndUnchanged(t *testing.T) {
 			}
 			c, watching := newClient(t, ns, binding, tc.object.DeepCopyObject().(client.Object)), true
 			s := &store{watches: map[string]*namespaceWatch{ns.Name: {stop: func() { watching = false }}}}
-			r := &revoker{binder: binder{scope: testScope, writer: c, apiReader: c}, bindings: c, cached: c, store: s}
+			r := &revoker{scope: testScope, writer: c, apiReader: c, bindings: c, cached: c, store: s}
 			result, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(binding)})
 			require.NoError(t, err)
 			if kept := countBindings(t, c) > 0; kept != tc.kept || watching != tc.kept {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
@@ -132,15 +131,14 @@ func (c *cachingShard) awaitContents(want string) {
 }
 
 func secretOf(tenant, namespace, name, value string) *corev1.Secret {
-	return &corev1.Secret{StringData: map[string]string{"key": value}, ObjectMeta: metav1.ObjectMeta{
-		Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.FleetLabel: "default", v1alpha1.TenantLabel: tenant},
-	}}
+	return &corev1.Secret{StringData: map[string]string{"key": value},
+		Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.FleetLabel: "default", v1alpha1.TenantLabel: tenant}}
 }
 
 func TestAShardCachesOnlyItsTenants(t *testing.T) {
 	f, ctx := newFleet(t), t.Context()
 	for _, o := range []client.Object{
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "home"}},
+		&corev1.Namespace{Name: "home"},
 		secretOf("tenant", "home", "ca", "v1"), secretOf("tenant", "home", "old", "v1"),
 		secretOf("tenant", "default", "kubeconfig", "v1"), secretOf("late", "default", "orphan", "v1"),
 	} {
@@ -154,7 +152,7 @@ func TestAShardCachesOnlyItsTenants(t *testing.T) {
 	f.awaitWriter("!shard")
 
 	t.Log("A tenant that arrives after its objects is evicted.")
-	late := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "late", Labels: map[string]string{"shard": "b"}}}
+	late := &corev1.ConfigMap{Namespace: "default", Name: "late", Labels: map[string]string{"shard": "b"}}
 	f.must(f.client.Create(ctx, late))
 	second.awaitContents("")
 

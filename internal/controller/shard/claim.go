@@ -27,9 +27,8 @@ type claim struct {
 }
 
 func (s *Shard) readClaim(ctx context.Context, tenant client.ObjectKey) (claim, error) {
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{
-		Namespace: s.config.Namespace, Name: s.config.Program + "." + tenant.Namespace + "." + tenant.Name,
-	}}
+	lease := &coordinationv1.Lease{
+		Namespace: s.config.Namespace, Name: s.config.Program + "." + tenant.Namespace + "." + tenant.Name}
 	err := s.apiReader.Get(ctx, client.ObjectKeyFromObject(lease), lease)
 	if apierrors.IsNotFound(err) {
 		return claim{lease, s.config.Program}, nil

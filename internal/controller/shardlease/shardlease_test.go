@@ -13,7 +13,7 @@ func TestDowntimeIsThatOfTheShard(t *testing.T) {
 	builder := fake.NewClientBuilder()
 	for name, age := range map[string]time.Duration{Default: time.Hour, "up": 0, "down": 2 * time.Hour} {
 		builder.WithObjects(&coordinationv1.Lease{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: ForShard(scaler, name)},
+			Namespace: "system", Name: ForShard(scaler, name),
 			Spec: coordinationv1.LeaseSpec{
 				RenewTime: &metav1.MicroTime{Time: time.Now().Add(-age)}, LeaseDurationSeconds: new(int32(600)),
 			},

@@ -54,8 +54,8 @@ func Create(ctx context.Context, kubeconfig []byte, endpoint string, expires tim
 	id, secret := strings.ToLower(rand.Text()[:6]), strings.ToLower(rand.Text()[:16])
 	token := Token{Value: id + "." + secret, Expires: expires.UTC().Truncate(time.Second), CACertHashes: hashes}
 	_, err = api.Secrets(metav1.NamespaceSystem).Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: "bootstrap-token-" + id},
-		Type:       corev1.SecretTypeBootstrapToken,
+		Name: "bootstrap-token-" + id,
+		Type: corev1.SecretTypeBootstrapToken,
 		StringData: map[string]string{
 			"token-id": id, "token-secret": secret, "expiration": token.Expires.Format(time.RFC3339),
 			"usage-bootstrap-authentication": "true", "usage-bootstrap-signing": "true", "auth-extra-groups": nodeGroup,

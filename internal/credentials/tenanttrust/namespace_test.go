@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -14,10 +13,10 @@ import (
 func TestNamespaceNeedsTheTenantsUIDOrLabels(t *testing.T) {
 	namespace := func(name, fleet string) *corev1.Namespace {
 		labels := map[string]string{v1alpha1.TenantLabel: "shop", v1alpha1.FleetLabel: fleet}
-		return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
+		return &corev1.Namespace{Name: name, Labels: labels}
 	}
 	c := fake.NewClientBuilder().WithObjects(namespace("tc-shop-11111111", "blue"), namespace("tc-shop-22222222", "green"),
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}).Build()
+		&corev1.Namespace{Name: "kube-system"}).Build()
 	for _, test := range []struct {
 		claimed, want string
 		err           error
@@ -29,7 +28,7 @@ func TestNamespaceNeedsTheTenantsUIDOrLabels(t *testing.T) {
 		{"tc-shop-22222222", "", ErrForeignNamespace},
 		{"kube-system", "", ErrForeignNamespace},
 	} {
-		tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "blue", Name: "shop", UID: "0123abcd-ffff"}}
+		tc := &v1alpha1.TenantCluster{Namespace: "blue", Name: "shop", UID: "0123abcd-ffff"}
 		tc.Status.Namespace = test.claimed
 		if got, err := Namespace(t.Context(), c, tc); got != test.want || !errors.Is(err, test.err) {
 			t.Errorf("%+v: got %q, %v", test, got, err)

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -14,9 +13,9 @@ import (
 func TestPodsRefusesAnotherTenantsNamespace(t *testing.T) {
 	labels := map[string]string{v1alpha1.TenantLabel: "shop", v1alpha1.FleetLabel: "blue"}
 	c := fake.NewClientBuilder().WithObjects(
-		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-shop-0123abcd", Name: "debug"}},
-		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-shop-0123abcd", Name: "etcd-0", Labels: labels}},
-		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}},
+		&corev1.Pod{Namespace: "tc-shop-0123abcd", Name: "debug"},
+		&corev1.Pod{Namespace: "tc-shop-0123abcd", Name: "etcd-0", Labels: labels},
+		&corev1.Pod{Namespace: "kube-system", Name: "coredns"},
 	).Build()
 	for _, test := range []struct {
 		fleet, name, namespace string
@@ -29,7 +28,7 @@ func TestPodsRefusesAnotherTenantsNamespace(t *testing.T) {
 		{"blue", "blog", "tc-shop-0123abcd", 0, ErrForeignNamespace},
 		{"blue", "shop", "kube-system", 0, ErrForeignNamespace},
 	} {
-		tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: test.fleet, Name: test.name}}
+		tc := &v1alpha1.TenantCluster{Namespace: test.fleet, Name: test.name}
 		tc.Status.Namespace = test.namespace
 		if pods, err := Pods(t.Context(), c, tc); len(pods.Items) != test.pods || !errors.Is(err, test.err) {
 			t.Errorf("%+v: got %d pods, %v", test, len(pods.Items), err)
@@ -49,7 +48,7 @@ func TestCheckSecret(t *testing.T) {
 		{map[string]string{v1alpha1.TenantReadableLabel: "true", v1alpha1.TenantLabel: "shop"}, true, false},
 		{map[string]string{v1alpha1.EtcdClusterLabel: "locks"}, false, false},
 	} {
-		if err := CheckSecret(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Labels: test.labels}}, test.requireLabel); (err == nil) != test.allowed {
+		if err := CheckSecret(&corev1.Secret{Labels: test.labels}, test.requireLabel); (err == nil) != test.allowed {
 			t.Errorf("%+v: got %v", test, err)
 		}
 	}

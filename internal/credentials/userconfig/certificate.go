@@ -58,7 +58,7 @@ func newRequest(user string, groups []string, ttl time.Duration) (keyPEM []byte,
 	}
 	csr, err := cert.MakeCSR(key, &pkix.Name{CommonName: user, Organization: groups}, nil, nil)
 	return keyPEM, &certificatesv1.CertificateSigningRequest{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "metapilot-kubeconfig-"},
+		GenerateName: "metapilot-kubeconfig-",
 		Spec: certificatesv1.CertificateSigningRequestSpec{
 			Request: csr, SignerName: certificatesv1.KubeAPIServerClientSignerName, ExpirationSeconds: new(int32(ttl / time.Second)),
 			Usages: []certificatesv1.KeyUsage{certificatesv1.UsageDigitalSignature, certificatesv1.UsageClientAuth},

@@ -14,7 +14,6 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -50,8 +49,8 @@ func importCluster(c *etcdtest.Cluster) imported {
 func (i imported) inspect(t *testing.T, history *History, names ...string) check.Report {
 	t.Helper()
 	ec := &v1alpha1.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "vm"},
-		Spec:       v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{Endpoints: i.endpoints}},
+		Namespace: "fleet", Name: "vm",
+		Spec: v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{Endpoints: i.endpoints}},
 	}
 	if i.secret != nil {
 		ec.Spec.Imported.SecretRef = &v1alpha1.SecretRef{Name: "vm"}
@@ -277,9 +276,9 @@ func TestScanThatTimesOutDoesNotPass(t *testing.T) {
 func TestHistoryKeepsAnHourOfOneProcess(t *testing.T) {
 	var history History
 	scrape := func(minute int, processStart float64) []check.Metrics {
-		m := &member{Member: check.Member{ID: 1, Metrics: check.Metrics{
+		m := &member{ID: 1, Metrics: check.Metrics{
 			Time: time.Unix(int64(60*minute), 0), Values: map[string]float64{check.StartTimeMetric: processStart},
-		}}}
+		}}
 		history.updateScrapeHistory([]*member{m})
 		return m.Earlier
 	}

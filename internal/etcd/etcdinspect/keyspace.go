@@ -31,7 +31,7 @@ func (c *collection) scanKeys(ctx context.Context) check.Keyspace {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.ScanTimeout)
 	defer cancel()
-	t := keyspaceCounter{prefix: c.keyPrefix, Keyspace: check.Keyspace{Resources: map[string]check.Usage{}}}
+	t := keyspaceCounter{prefix: c.keyPrefix, Resources: map[string]check.Usage{}}
 	err := etcdkeys.Scan(ctx, m.client, etcdkeys.Range{}, t.add)
 	switch deadline, _ := ctx.Deadline(); {
 	case err != nil && !time.Now().Before(deadline):

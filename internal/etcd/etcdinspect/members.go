@@ -35,7 +35,7 @@ type member struct {
 // discover connects to the endpoints and matches them with etcd's member list. It returns "" or why listing failed.
 func (c *collection) discover(ctx context.Context) string {
 	for _, endpoint := range c.target.Endpoints() {
-		c.members = append(c.members, &member{endpoint: endpoint, Member: check.Member{Name: c.nameOf(endpoint)}})
+		c.members = append(c.members, &member{endpoint: endpoint, Name: c.nameOf(endpoint)})
 	}
 	eachMember(c.members, func(m *member) { c.connect(ctx, m) })
 	c.dropDuplicates()
@@ -109,7 +109,7 @@ func (c *collection) identify(entry *etcdserverpb.Member) bool {
 
 // otherMember describes a member that no endpoint reaches. The URLs that it advertises are never dialed.
 func (c *collection) otherMember(ctx context.Context, entry *etcdserverpb.Member) *member {
-	m := &member{Member: check.Member{Name: entry.Name, ID: entry.ID, Learner: entry.IsLearner}}
+	m := &member{Name: entry.Name, ID: entry.ID, Learner: entry.IsLearner}
 	switch ordinal, ours := c.target.Ordinal(entry.Name); {
 	case entry.Name == "":
 		m.Name, m.Error = fmt.Sprintf("%x", entry.ID), "it has been added, but has not started"

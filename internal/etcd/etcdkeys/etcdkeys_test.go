@@ -14,7 +14,6 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/cbor"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
@@ -82,10 +81,10 @@ func TestDecodeHidesSecrets(t *testing.T) {
 	encoded := base64.StdEncoding.EncodeToString([]byte(password))
 	manifest := `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"},"stringData":{"password":"` + password + `"}}`
 	secret := &corev1.Secret{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
-		ObjectMeta: metav1.ObjectMeta{Name: "db", Annotations: map[string]string{
+		APIVersion: "v1", Kind: "Secret",
+		Name: "db", Annotations: map[string]string{
 			corev1.LastAppliedConfigAnnotation: manifest, "openshift.io/token-secret.value": password,
-		}},
+		},
 		Data: map[string][]byte{"password": []byte(password)},
 	}
 	asProtobuf := encode(t, protobuf.NewSerializer(scheme.Scheme, scheme.Scheme), secret)
@@ -119,7 +118,7 @@ func TestDecodeHidesSecrets(t *testing.T) {
 
 func TestDecodeShowsOtherValues(t *testing.T) {
 	configMap := encode(t, protobuf.NewSerializer(scheme.Scheme, scheme.Scheme), &corev1.ConfigMap{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, Data: map[string]string{"color": "blue"},
+		APIVersion: "v1", Kind: "ConfigMap", Data: map[string]string{"color": "blue"},
 	})
 	for _, c := range []struct{ key, value, want string }{
 		{"/registry/configmaps/secrets/a", configMap, "color: blue"},

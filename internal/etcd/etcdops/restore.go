@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -25,8 +24,8 @@ func NewRestore(
 			"use metapilot etcd export and etcdutl snapshot restore --bump-revision 1000000000 --mark-compacted", ec.Name)
 	}
 	er := &v1alpha1.EtcdRestore{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ec.Namespace, GenerateName: ec.Name[:min(len(ec.Name), maxRestorePrefix)] + "-"},
-		Spec:       *request.DeepCopy(),
+		Namespace: ec.Namespace, GenerateName: ec.Name[:min(len(ec.Name), maxRestorePrefix)] + "-",
+		Spec: *request.DeepCopy(),
 	}
 	er.Spec.ClusterRef.Name, er.Spec.ReplaceClusterID = ec.Name, "unknown"
 	if identity := ec.Status.Identity; identity != nil && identity.ClusterID != "" {

@@ -153,7 +153,7 @@ func CellWithoutOwners(name, region, namespace string, objects []*unstructured.U
 	c := &Cell{}
 	for _, u := range objects {
 		o := &Object{
-			Unstructured: u, Origin: Origin{Tools: Flux | Helm | ArgoCD}, Namespace: cmp.Or(u.GetNamespace(), namespace),
+			Unstructured: u, Tools: Flux | Helm | ArgoCD, Namespace: cmp.Or(u.GetNamespace(), namespace),
 			Cluster: Cluster{Name: region, Shared: true}, Scopes: CellScopes(name),
 		}
 		o.Key = u.GroupVersionKind().GroupKind().String() + " " + o.Namespace + "/" + u.GetName()

@@ -45,9 +45,7 @@ func (m *Move) block(reason, format string, args ...any) {
 
 func (p *Planner) move(spec v1alpha1.NodeOperationSpec, pod *corev1.Pod, node *corev1.Node) Move {
 	m := Move{
-		PlannedMove: v1alpha1.PlannedMove{
-			Namespace: pod.Namespace, Name: pod.Name, Node: node.Name, Strategy: v1alpha1.EvictStrategy,
-		},
+		Namespace: pod.Namespace, Name: pod.Name, Node: node.Name, Strategy: v1alpha1.EvictStrategy,
 		Pod: pod, Zone: node.Labels[corev1.LabelTopologyZone], volumes: p.volumesOf(pod),
 	}
 	if key, ours := tenantKey(pod); ours {

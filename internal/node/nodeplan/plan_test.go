@@ -58,7 +58,7 @@ func TestMoves(t *testing.T) {
 			func(c cluster) { c.AddPod("p", "a1", "1Gi").Annotations["karpenter.sh/do-not-disrupt"] = "true" }, "p Evict DoNotDisrupt",
 		},
 		"emptyDir": {func(c cluster) {
-			c.AddPod("p", "a1", "1Gi").Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+			c.AddPod("p", "a1", "1Gi").Spec.Volumes = []corev1.Volume{{EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 		}, "p Evict LocalData"},
 		"local volume": {func(c cluster) { c.AddVolume(c.AddPod("p", "a1", "1Gi"), local, "a1") }, "p Evict LocalData"},
 		"two budgets": {func(c cluster) {

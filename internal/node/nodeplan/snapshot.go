@@ -125,7 +125,7 @@ func (p *Planner) addStrandedMember(claim *corev1.PersistentVolumeClaim) {
 		return
 	}
 	if pod == nil {
-		pod = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: claim.Namespace, Name: name, Labels: claim.Labels}}
+		pod = &corev1.Pod{Namespace: claim.Namespace, Name: name, Labels: claim.Labels}
 	}
 	if node := p.onlyNodeOf(p.volumes[claim.Spec.VolumeName]); node != "" {
 		p.residents[node] = append(p.residents[node], pod)

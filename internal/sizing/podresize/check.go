@@ -155,12 +155,10 @@ func (r Replacement) newPod() (*corev1.Pod, error) {
 func fromTemplate(owner client.Object, controller string, template *corev1.PodTemplateSpec) *corev1.Pod {
 	t := template.DeepCopy()
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: owner.GetNamespace(), Name: owner.GetName() + "-dry-run", Labels: t.Labels, Annotations: t.Annotations,
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: "apps/v1", Kind: controller, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true),
-			}},
-		},
+		Namespace: owner.GetNamespace(), Name: owner.GetName() + "-dry-run", Labels: t.Labels, Annotations: t.Annotations,
+		OwnerReferences: []metav1.OwnerReference{{
+			APIVersion: "apps/v1", Kind: controller, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true),
+		}},
 		Spec: t.Spec,
 	}
 }
@@ -169,9 +167,8 @@ func addClaims(pod *corev1.Pod, claims []corev1.PersistentVolumeClaim) {
 	for i := range claims {
 		name := claims[i].Name
 		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })
-		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + pod.Name},
-		}})
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: name,
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + pod.Name}})
 	}
 }
 

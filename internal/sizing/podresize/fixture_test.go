@@ -6,7 +6,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -24,9 +23,9 @@ type fixture struct {
 func newFixture(t *testing.T, c client.Client, namespace string) *fixture {
 	t.Helper()
 	f := &fixture{T: t, c: c, namespace: namespace}
-	f.must(c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
-	f.owner = &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "etcd", UID: "owner"}}
-	f.owner.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}}}
+	f.must(c.Create(t.Context(), &corev1.Namespace{Name: namespace}))
+	f.owner = &appsv1.StatefulSet{Namespace: namespace, Name: "etcd", UID: "owner"}
+	f.owner.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{Name: "data"}}
 	f.owner.Spec.Template.Spec.Containers = []corev1.Container{{
 		Name: "etcd", Image: "example.org/etcd", Resources: withLimit("512Mi"),
 		VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: "/data"}},
@@ -59,7 +58,7 @@ func (f *fixture) apply(manifest string) {
 // quota creates or changes a quota of limits.memory, with the status that the quota controller would write.
 func (f *fixture) quota(name, hard, used string, scopes ...corev1.ResourceQuotaScope) {
 	f.Helper()
-	q := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: name}}
+	q := &corev1.ResourceQuota{Namespace: f.namespace, Name: name}
 	q.Spec = corev1.ResourceQuotaSpec{Hard: memoryLimits(hard), Scopes: scopes}
 	f.must(client.IgnoreAlreadyExists(f.c.Create(f.Context(), q)))
 	f.must(f.c.Get(f.Context(), client.ObjectKeyFromObject(q), q))

@@ -105,7 +105,7 @@ func (s *StoredSizes) Applied() client.Object {
 func (s *StoredSizes) Store(
 	ctx context.Context, c client.Client, container string, from, to corev1.ResourceRequirements,
 ) (*corev1.Namespace, error) {
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.Workload.GetNamespace()}}
+	ns := &corev1.Namespace{Name: s.Workload.GetNamespace()}
 	change := client.MergeFrom(ns.DeepCopy())
 	metav1.SetMetaDataLabel(&ns.ObjectMeta, WorkloadsLabel, "true")
 	for _, name := range sizedResources {

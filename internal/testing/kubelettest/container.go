@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -101,7 +100,7 @@ func (k *Kubelet) mountClaim(ctx context.Context, key client.ObjectKey) (string,
 		return dir, err
 	}
 	claim.Spec.VolumeName = string(claim.UID)
-	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: claim.Spec.VolumeName}, Spec: corev1.PersistentVolumeSpec{
+	volume := &corev1.PersistentVolume{Name: claim.Spec.VolumeName, Spec: corev1.PersistentVolumeSpec{
 		AccessModes: claim.Spec.AccessModes, Capacity: claim.Spec.Resources.Requests,
 		ClaimRef:               &corev1.ObjectReference{Namespace: key.Namespace, Name: key.Name, UID: claim.UID},
 		PersistentVolumeSource: corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir}},

@@ -106,9 +106,8 @@ func (c *Cluster) AddVolume(pod *corev1.Pod, label, value string) {
 	}}
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: c.Meta(pod.Namespace, "data-"+pod.Name, pod.Labels)}
 	claim.Spec.VolumeName = volume.Name
-	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "data", VolumeSource: corev1.VolumeSource{
-		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name},
-	}})
+	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "data",
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name}})
 	c.Volumes, c.Claims = append(c.Volumes, volume), append(c.Claims, claim)
 }
 

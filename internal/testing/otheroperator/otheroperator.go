@@ -92,7 +92,7 @@ func (o Operator) Render(owner *corev1.ConfigMap, container corev1.Container) (a
 		if !o.noOwnerReference {
 			meta.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(owner, corev1.SchemeGroupVersion.WithKind("ConfigMap"))}
 		}
-		pod := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: maps.Clone(w.Labels)}}
+		pod := corev1.PodTemplateSpec{Labels: maps.Clone(w.Labels)}
 		pod.Spec.TerminationGracePeriodSeconds = new(int64(1))
 		for _, name := range w.Containers {
 			container.Name = name

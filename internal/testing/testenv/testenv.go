@@ -51,11 +51,10 @@ func Start(t testing.TB, o Options) *Env {
 	setLogger()
 	folder, err := assets()
 	require.NoError(t, err)
-	env := &Env{Environment: envtest.Environment{
+	env := &Env{
 		BinaryAssetsDirectory: folder, CRDDirectoryPaths: o.CRDs, ErrorIfCRDPathMissing: true,
 		ControlPlaneStartTimeout: timeout, ControlPlaneStopTimeout: timeout,
-		CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: timeout},
-	}}
+		CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: timeout}}
 	env.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16") // The default allows 254 Services.
 	for name, value := range o.APIServer {
 		env.ControlPlane.GetAPIServer().Configure().Set(name, value)

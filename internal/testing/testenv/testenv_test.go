@@ -23,7 +23,7 @@ func client(t *testing.T, env *testenv.Env) *kubernetes.Clientset {
 
 func TestAPIServerStoresAndRefuses(t *testing.T) {
 	api := client(t, testenv.Start(t, testenv.Options{})).CoreV1().ConfigMaps("default")
-	made, err := api.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "one"}}, metav1.CreateOptions{})
+	made, err := api.Create(t.Context(), &corev1.ConfigMap{Name: "one"}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,11 +41,11 @@ func TestAPIServerStoresAndRefuses(t *testing.T) {
 // Only a controller-manager empties and removes a namespace that is deleted.
 func TestControllerManagerRemovesANamespace(t *testing.T) {
 	api := client(t, testenv.Start(t, testenv.Options{ControllerManager: true}))
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "short-lived"}}
+	namespace := &corev1.Namespace{Name: "short-lived"}
 	if _, err := api.CoreV1().Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := api.CoreV1().ConfigMaps("short-lived").Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "one"}}, metav1.CreateOptions{}); err != nil {
+	if _, err := api.CoreV1().ConfigMaps("short-lived").Create(t.Context(), &corev1.ConfigMap{Name: "one"}, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := api.CoreV1().Namespaces().Delete(t.Context(), "short-lived", metav1.DeleteOptions{}); err != nil {

@@ -20,8 +20,8 @@ import (
 func pod(t *testing.T, c kubernetes.Interface, namespace, address string) {
 	t.Helper()
 	p := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "p", Namespace: namespace},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i", Ports: []corev1.ContainerPort{{ContainerPort: 80}}}}},
+		Name: "p", Namespace: namespace,
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i", Ports: []corev1.ContainerPort{{ContainerPort: 80}}}}},
 	}
 	p, err := c.CoreV1().Pods(namespace).Create(t.Context(), p, metav1.CreateOptions{})
 	if err != nil {
@@ -37,7 +37,7 @@ func pod(t *testing.T, c kubernetes.Interface, namespace, address string) {
 func namespaces(t *testing.T, c kubernetes.Interface, names ...string) {
 	t.Helper()
 	for _, name := range names {
-		if _, err := c.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}); err != nil {
+		if _, err := c.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{Name: name}, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -117,8 +117,8 @@ func (s *StatefulSet) Scale(ctx context.Context, n int) error {
 	var errs error
 	for _, name := range s.Names {
 		wanted := &autoscalingv1.Scale{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.Namespace},
-			Spec:       autoscalingv1.ScaleSpec{Replicas: int32(n)},
+			Name: name, Namespace: s.Namespace,
+			Spec: autoscalingv1.ScaleSpec{Replicas: int32(n)},
 		}
 		if _, err := s.Client.AppsV1().StatefulSets(s.Namespace).UpdateScale(ctx, name, wanted, metav1.UpdateOptions{}); err != nil {
 			errs = errors.Join(errs, fmt.Errorf("scaling StatefulSet %s to %d shards: %w", name, n, err))

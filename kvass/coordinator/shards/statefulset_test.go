@@ -30,7 +30,7 @@ func connect(t *testing.T, config *rest.Config) *kubernetes.Clientset {
 func set(name string, first, replicas int32) *appsv1.StatefulSet {
 	labels := map[string]string{"app": name}
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Name: name,
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: &replicas, ServiceName: "prometheus", Ordinals: &appsv1.StatefulSetOrdinals{Start: first}, Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{
@@ -66,8 +66,8 @@ func bind(t *testing.T, admin kubernetes.Interface, zones map[string]string) {
 	t.Helper()
 	for name, zone := range zones {
 		pod := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app": name[:1], "topology.kubernetes.io/zone": zone}},
-			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "prometheus", Image: "prometheus"}}},
+			Name: name, Labels: map[string]string{"app": name[:1], "topology.kubernetes.io/zone": zone},
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "prometheus", Image: "prometheus"}}},
 		}
 		if _, err := admin.CoreV1().Pods("default").Create(t.Context(), pod, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)

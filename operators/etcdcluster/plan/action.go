@@ -112,11 +112,11 @@ func (s step) needing(kind NeedsKind, ordinal int32) step {
 }
 
 func progress(reason, message string, actions ...Action) step {
-	return step{Problem: Problem{Reason: reason, Message: message}, actions: actions}
+	return step{Reason: reason, Message: message, actions: actions}
 }
 
 func stall(reason, message string) step {
-	return step{Problem: Problem{Reason: reason, Message: message, Stalled: true}}
+	return step{Reason: reason, Message: message, Stalled: true}
 }
 
 // firstOf returns the first step that is set.

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
@@ -68,7 +66,7 @@ type disk struct {
 func newWorld(members int32) *world {
 	w := &world{
 		now:     time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC),
-		cluster: &v1alpha1.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "a", Generation: 1}},
+		cluster: &v1alpha1.EtcdCluster{Namespace: "fleet", Name: "a", Generation: 1},
 		desired: members, replicas: members, volumeBytes: 8192 * mebibyte, expandable: true,
 		clusterID: 0xc1, acknowledged: 1000, quota: 2048 * mebibyte, live: 10 * mebibyte,
 	}

@@ -13,13 +13,12 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 func TestUpdateDoesNotRecreateAStatefulSetThatWasDeletedMeanwhile(t *testing.T) {
 	c, err := client.New(testenv.Start(t, testenv.Options{}).Config, client.Options{})
 	require.NoError(t, err)
-	r, live := &Reconciler{Client: c}, &liveSet{Workload: etcdset.Workload{Cluster: &v1alpha1.EtcdCluster{}}}
+	r, live := &Reconciler{Client: c}, &liveSet{Cluster: &v1alpha1.EtcdCluster{}}
 	meta := metav1.ObjectMeta{Namespace: "default", Name: "db", Labels: map[string]string{"app": "db"}}
 	deploy := func(image string) error {
 		set := &appsv1.StatefulSet{ObjectMeta: meta}

@@ -96,9 +96,8 @@ type cluster struct {
 }
 
 func (s *suite) newCluster(t *testing.T) *cluster {
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-		GenerateName: "test-", Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
-	}}
+	ns := &corev1.Namespace{
+		GenerateName: "test-", Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}
 	must(t, s.client.Create(t.Context(), ns))
 	return &cluster{suite: s, t: t, names: etcdnames.Cluster{Namespace: ns.Name, Name: name}}
 }

@@ -44,7 +44,7 @@ func (w *world) stall() {
 
 // A cluster stops being managed while another pod has one of its names, or takes that pod for its own and deletes it.
 func TestAMigrationMayBeNamedAfterItsCluster(t *testing.T) {
-	m, cluster := &v1alpha1.EtcdMigration{ObjectMeta: metav1.ObjectMeta{Name: "locks"}}, etcdnames.Cluster{Name: "locks"}
+	m, cluster := &v1alpha1.EtcdMigration{Name: "locks"}, etcdnames.Cluster{Name: "locks"}
 	for _, role := range plan.Roles() {
 		name := plan.PodName(m, role)
 		if _, isMember := cluster.Ordinal(name); isMember || name == cluster.PreflightPod() || name == restoreplan.SeedName(cluster) {
@@ -207,7 +207,7 @@ func TestPreflightRefusesWithoutAChange(t *testing.T) {
 			w.asSplit()
 			w.runUntil(func() bool { return w.o.Pods[plan.PreflightRole].Finished })
 			w.o.Pods[plan.PreflightRole] = plan.Task{
-				State: agentpod.State{Exists: true, Finished: true}, Refusal: agentpod.Problem{Reason: "TargetNotEmpty", Message: "it has keys"},
+				Exists: true, Finished: true, Refusal: agentpod.Problem{Reason: "TargetNotEmpty", Message: "it has keys"},
 			}
 		}},
 	} {
@@ -242,7 +242,7 @@ func TestMisplacedPodIsReplaced(t *testing.T) {
 	w := newWorld(t)
 	w.runUntil(func() bool { return w.o.Pods[plan.MigrateRole].Exists })
 	w.o.Pods[plan.MigrateRole] = plan.Task{
-		State: agentpod.State{Exists: true, Problem: agentpod.Problem{Reason: v1alpha1.UnschedulableReason}}, Misplaced: true,
+		Exists: true, Problem: agentpod.Problem{Reason: v1alpha1.UnschedulableReason}, Misplaced: true,
 	}
 	deletes := func(a plan.Action) bool { return a.Verb == plan.DeletePod && a.Role == plan.MigrateRole }
 	if actions := plan.Decide(w.o).Actions; !slices.ContainsFunc(actions, deletes) {

@@ -58,7 +58,7 @@ type world struct {
 }
 
 func cluster(name string, spec v1alpha1.EtcdClusterSpec) *v1alpha1.EtcdCluster {
-	return &v1alpha1.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: spec, Status: v1alpha1.EtcdClusterStatus{
+	return &v1alpha1.EtcdCluster{Name: name, Spec: spec, Status: v1alpha1.EtcdClusterStatus{
 		Identity:   &v1alpha1.EtcdIdentity{ClusterID: name},
 		Conditions: []metav1.Condition{{Type: v1alpha1.ReadyCondition, Status: metav1.ConditionTrue}},
 	}}
@@ -71,7 +71,7 @@ func newWorld(t *testing.T) *world {
 	}
 	w.o = plan.Observed{
 		Now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), Pods: map[plan.Role]plan.Task{},
-		Migration: &v1alpha1.EtcdMigration{ObjectMeta: metav1.ObjectMeta{Name: "move", UID: "u"}, Spec: v1alpha1.EtcdMigrationSpec{
+		Migration: &v1alpha1.EtcdMigration{Name: "move", UID: "u", Spec: v1alpha1.EtcdMigrationSpec{
 			Source: v1alpha1.EtcdClusterRef{Name: "old"}, Target: v1alpha1.EtcdClusterRef{Name: "new"}, Mode: v1alpha1.MigrationHot,
 			Soak: &metav1.Duration{Duration: time.Minute},
 		}},
@@ -90,7 +90,7 @@ func (w *world) asSplit() {
 	w.o.Source.Object = cluster("old", v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}})
 	w.o.Target.Object = cluster("old-pods", v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{Resource: "pods"}})
 	w.o.Tenant = &v1alpha1.TenantCluster{}
-	w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: "pods"}}}
+	w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{Resource: "pods"}}
 }
 
 // asSplitAfterMigration splits the tenant "first", whose main etcd was migrated to the source.
@@ -209,7 +209,7 @@ func (w *world) act(a plan.Action) {
 		plan.RemoveFinalizer: func() { m.Finalizers = nil },
 		plan.Claim:           func() { o.Source.Claimed, o.Target.Claimed = true, true },
 		plan.Release:         func() { o.Source.Claimed, o.Target.Claimed = false, false },
-		plan.CreatePod:       func() { o.Pods[a.Role] = plan.Task{State: agentpod.State{Exists: true}} },
+		plan.CreatePod:       func() { o.Pods[a.Role] = plan.Task{Exists: true} },
 		plan.DeletePod:       func() { delete(o.Pods, a.Role) },
 		plan.CreateRestore:   func() { o.Restore = &v1alpha1.EtcdRestore{} },
 		plan.DeleteRestore:   func() { o.Restore = nil },

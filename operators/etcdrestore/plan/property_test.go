@@ -141,7 +141,7 @@ func (w *world) reconcile(r *v1alpha1.EtcdRestore) {
 }
 
 func (w *world) actions(r *v1alpha1.EtcdRestore, p plan.Plan, i int32) map[plan.Verb]func() {
-	status, exists := &w.cluster.Status, plan.Task{State: agentpod.State{Exists: true, Running: true}}
+	status, exists := &w.cluster.Status, plan.Task{Exists: true, Running: true}
 	return map[plan.Verb]func(){
 		plan.AddFinalizer: func() {
 			r.Finalizers, r.Annotations = []string{plan.Finalizer}, map[string]string{plan.UIDAnnotation: string(r.UID)}

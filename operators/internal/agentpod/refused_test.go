@@ -16,7 +16,7 @@ func TestMissingClassIsNotBlamedOnAPolicy(t *testing.T) {
 	pods := kubernetes.NewForConfigOrDie(testenv.Start(t, testenv.Options{}).Config).CoreV1().Pods("default")
 	for _, spec := range []corev1.PodSpec{{PriorityClassName: "absent"}, {RuntimeClassName: new("absent")}} {
 		spec.Containers = []corev1.Container{{Name: "agent", Image: "agent"}}
-		_, err := pods.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: spec}, metav1.CreateOptions{})
+		_, err := pods.Create(t.Context(), &corev1.Pod{Name: "a", Spec: spec}, metav1.CreateOptions{})
 		if err == nil {
 			t.Fatalf("the pod was admitted: %+v", spec)
 		}

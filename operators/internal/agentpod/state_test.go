@@ -36,7 +36,7 @@ func TestProblemsOfAPod(t *testing.T) {
 		{exited(`exitCode: 1, message: "etcd-agent: interrupted\n"`), 0, "", "", false},
 	} {
 		created := time.Unix(1e9, 0)
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(created)}}
+		pod := &corev1.Pod{CreationTimestamp: metav1.NewTime(created)}
 		if err := yaml.UnmarshalStrict([]byte(c.status), &pod.Status); err != nil {
 			t.Fatal(err)
 		}

@@ -164,7 +164,7 @@ func (p *Pod) Serve(secret, keyPrefix string) agentapi.Server {
 	}
 	health := &corev1.HTTPGetAction{Path: agentapi.HealthPath, Port: intstr.FromInt32(agentapi.MetricsPort)}
 	c.LivenessProbe = &corev1.Probe{
-		ProbeHandler: corev1.ProbeHandler{HTTPGet: health}, PeriodSeconds: 20, TimeoutSeconds: 10, FailureThreshold: 6,
+		HTTPGet: health, PeriodSeconds: 20, TimeoutSeconds: 10, FailureThreshold: 6,
 	}
 	return agentapi.DefaultServer(p.MountSecret("tls", secret, items...))
 }

@@ -25,7 +25,7 @@ func (c Cluster) EnvFrom() []corev1.EnvFromSource {
 	var sources []corev1.EnvFromSource
 	for _, name := range []string{names.BootstrapConfigMap(), names.JoinConfigMap()} {
 		sources = append(sources, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true),
+			Name: name, Optional: new(true),
 		}})
 	}
 	return sources

@@ -12,8 +12,8 @@ import (
 func TestOnlyTheDeletionOfDataCanWait(t *testing.T) {
 	for policy, want := range map[v1alpha1.DeletionPolicy]bool{"": true, "Retain": true, "Delete": false} {
 		ec := &v1alpha1.EtcdCluster{
-			ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now()), Finalizers: []string{DataFinalizer}},
-			Spec:       v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{DeletionPolicy: policy}},
+			DeletionTimestamp: new(metav1.Now()), Finalizers: []string{DataFinalizer},
+			Spec: v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{DeletionPolicy: policy}},
 		}
 		if got := IsBeingRemoved(ec); got != want {
 			t.Errorf("deletionPolicy %q: got %t, want %t", policy, got, want)

@@ -35,7 +35,7 @@ type Set struct {
 // existing one keeps its immutable fields, so the membership controller expands the claims directly.
 func (s Set) StatefulSet(replicas int32, pods corev1.PodTemplateSpec, claims ...corev1.PersistentVolumeClaim) *appsv1.StatefulSet {
 	set := &appsv1.StatefulSet{
-		TypeMeta: metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"}, ObjectMeta: *s.Meta.DeepCopy(),
+		APIVersion: "apps/v1", Kind: "StatefulSet", ObjectMeta: *s.Meta.DeepCopy(),
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: &replicas, ServiceName: s.Meta.Name, Selector: &metav1.LabelSelector{MatchLabels: s.Selector},
 			PodManagementPolicy: appsv1.ParallelPodManagement, Template: pods, VolumeClaimTemplates: claims,
@@ -51,7 +51,7 @@ func (s Set) StatefulSet(replicas int32, pods corev1.PodTemplateSpec, claims ...
 
 // Service returns a Service with the named Ports. A headless one publishes unready members, so they find each other.
 func (s Set) Service(headless bool, ports ...string) *corev1.Service {
-	service := &corev1.Service{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Service"}, ObjectMeta: *s.Meta.DeepCopy()}
+	service := &corev1.Service{APIVersion: "v1", Kind: "Service", ObjectMeta: *s.Meta.DeepCopy()}
 	service.Spec.Selector = s.Selector
 	if headless {
 		service.Spec.ClusterIP, service.Spec.PublishNotReadyAddresses = corev1.ClusterIPNone, true
@@ -66,7 +66,7 @@ func (s Set) Service(headless bool, ports ...string) *corev1.Service {
 // Budget returns the PodDisruptionBudget. It uses a count, since a percentage would apply to the pods that are left.
 func (s Set) Budget(minAvailable int32) *policyv1.PodDisruptionBudget {
 	return &policyv1.PodDisruptionBudget{
-		TypeMeta: metav1.TypeMeta{APIVersion: "policy/v1", Kind: "PodDisruptionBudget"}, ObjectMeta: *s.Meta.DeepCopy(),
+		APIVersion: "policy/v1", Kind: "PodDisruptionBudget", ObjectMeta: *s.Meta.DeepCopy(),
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MinAvailable: new(intstr.FromInt32(minAvailable)), Selector: &metav1.LabelSelector{MatchLabels: s.Selector},
 			UnhealthyPodEvictionPolicy: new(policyv1.IfHealthyBudget),
@@ -77,7 +77,7 @@ func (s Set) Budget(minAvailable int32) *policyv1.PodDisruptionBudget {
 // Claim is a member's volume, or the template of one.
 func Claim(meta metav1.ObjectMeta, storage v1alpha1.EtcdStorage) corev1.PersistentVolumeClaim {
 	claim := corev1.PersistentVolumeClaim{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "PersistentVolumeClaim"}, ObjectMeta: meta,
+		APIVersion: "v1", Kind: "PersistentVolumeClaim", ObjectMeta: meta,
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: storage.Size}},

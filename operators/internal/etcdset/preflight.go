@@ -102,7 +102,7 @@ func (p *Plan) preflight(w Workload) Problem {
 	obsolete := pod != nil &&
 		(!required || pod.Tries != StartDigest(desired.Spec) || pod.Evicted && w.Now.Sub(pod.Created) >= failureGrace)
 	if obsolete {
-		p.Remove = append(p.Remove, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: w.Spec.Meta.Namespace, Name: pod.Name}})
+		p.Remove = append(p.Remove, &corev1.Pod{Namespace: w.Spec.Meta.Namespace, Name: pod.Name})
 	}
 	switch {
 	case !required:
@@ -152,7 +152,7 @@ func requiredNodeLabels(pod corev1.PodSpec) (all []corev1.NodeSelectorRequiremen
 // node of one of the peers, whose replacement then finds the image already pulled.
 func PreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec, peers map[string]string) *corev1.Pod {
 	etcd := member.Containers[0]
-	pod := &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: meta, Spec: corev1.PodSpec{
+	pod := &corev1.Pod{APIVersion: "v1", Kind: "Pod", ObjectMeta: meta, Spec: corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyOnFailure, TerminationGracePeriodSeconds: new(int64(1)),
 		AutomountServiceAccountToken: member.AutomountServiceAccountToken, EnableServiceLinks: member.EnableServiceLinks,
 		SecurityContext: member.SecurityContext,

@@ -14,7 +14,7 @@ import (
 )
 
 func template(hash string) corev1.PodTemplateSpec {
-	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{HashAnnotation: hash}}}
+	return corev1.PodTemplateSpec{Annotations: map[string]string{HashAnnotation: hash}}
 }
 
 func TestChooseTemplate(t *testing.T) {

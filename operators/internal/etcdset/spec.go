@@ -95,5 +95,5 @@ func (s Spec) names() etcdnames.Cluster {
 func (s Spec) configMap(name string, data map[string]string) *corev1.ConfigMap {
 	meta := *s.Meta.DeepCopy()
 	meta.Name = name
-	return &corev1.ConfigMap{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, ObjectMeta: meta, Data: data}
+	return &corev1.ConfigMap{APIVersion: "v1", Kind: "ConfigMap", ObjectMeta: meta, Data: data}
 }

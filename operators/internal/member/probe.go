@@ -78,7 +78,7 @@ func (a Access) Probe(ctx context.Context, endpoints []string) []State {
 		probes.Go(func() {
 			var err error
 			if states[i], err = a.probe(ctx, endpoint); err != nil {
-				states[i] = State{Probe: plan.Probe{Error: DescribeError(err)}}
+				states[i] = State{Error: DescribeError(err)}
 			}
 			states[i].Endpoint = endpoint
 		})
@@ -140,11 +140,10 @@ func readStatus(ctx context.Context, connection *grpc.ClientConn) (State, error)
 	if err != nil {
 		return State{}, err
 	}
-	s := State{RaftIndex: st.RaftIndex, Learner: st.IsLearner, Probe: plan.Probe{
+	s := State{RaftIndex: st.RaftIndex, Learner: st.IsLearner,
 		ClusterID: st.Header.ClusterId, MemberID: st.Header.MemberId, LeaderID: st.Leader, Revision: st.Header.Revision,
 		AppliedIndex: st.RaftAppliedIndex, Version: st.Version, Size: st.DbSize, SizeInUse: st.DbSizeInUse,
-		Quota: st.DbSizeQuota, Alarms: parseAlarms(st.Errors),
-	}}
+		Quota: st.DbSizeQuota, Alarms: parseAlarms(st.Errors)}
 	if st.IsLearner { // A learner does not list members.
 		return s, nil
 	}

@@ -35,21 +35,20 @@ func ContainerSecurity() *corev1.SecurityContext {
 
 // SecretVolume has the given keys of a Secret, or all of them.
 func SecretVolume(name, secret string, items ...corev1.KeyToPath) corev1.Volume {
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
-		Secret: &corev1.SecretVolumeSource{SecretName: secret, Items: items, DefaultMode: new(int32(0o440))},
-	}}
+	return corev1.Volume{Name: name,
+		Secret: &corev1.SecretVolumeSource{SecretName: secret, Items: items, DefaultMode: new(int32(0o440))}}
 }
 
 // ConfigMapVolume has all keys of a ConfigMap.
 func ConfigMapVolume(name, configMap string) corev1.Volume {
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-		LocalObjectReference: corev1.LocalObjectReference{Name: configMap}, DefaultMode: new(int32(0o440)),
-	}}}
+	return corev1.Volume{Name: name, ConfigMap: &corev1.ConfigMapVolumeSource{
+		Name: configMap, DefaultMode: new(int32(0o440)),
+	}}
 }
 
 // EmptyDir is a scratch volume.
 func EmptyDir(name string) corev1.Volume {
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}
+	return corev1.Volume{Name: name, EmptyDir: &corev1.EmptyDirVolumeSource{}}
 }
 
 // Mount adds a volume to a pod and to one of its containers. Only an emptyDir is writable.

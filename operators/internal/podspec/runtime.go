@@ -12,7 +12,7 @@ func MaxProcsKey(component string) string { return component + ".gomaxprocs" }
 // size without a change of the pod template. Without the key, Go uses all cores of the node.
 func MaxProcsEnv(component string) corev1.EnvVar {
 	return corev1.EnvVar{Name: "GOMAXPROCS", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: &corev1.ConfigMapKeySelector{
-		LocalObjectReference: corev1.LocalObjectReference{Name: SizingConfigMap}, Key: MaxProcsKey(component), Optional: new(true),
+		Name: SizingConfigMap, Key: MaxProcsKey(component), Optional: new(true),
 	}}}
 }
 

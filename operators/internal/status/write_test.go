@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -42,9 +41,9 @@ func TestWriteConflictsOnlyWithEditsThatADecisionDependsOn(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			fresh := &v1alpha1.EtcdCluster{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: test.name, Annotations: map[string]string{
+				Namespace: "default", Name: test.name, Annotations: map[string]string{
 					"reconcile.fluxcd.io/requestedAt": "1", v1alpha1.AcceptDataLossAnnotation: "token",
-				}},
+				},
 				Spec: v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{Endpoints: []string{"http://127.0.0.1:2379"}}},
 			}
 			before := fresh.DeepCopy()

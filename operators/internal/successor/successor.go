@@ -50,12 +50,10 @@ type Checker struct {
 // JoinConfigMap returns the ConfigMap that lets one empty member start as a learner. The StatefulSet owns it.
 func JoinConfigMap(names etcdnames.Cluster, owner *appsv1.StatefulSet, learnerID uint64, initialCluster string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: names.Namespace, Name: names.JoinConfigMap(), Labels: owner.Labels,
-			Annotations:     map[string]string{LearnerAnnotation: fmt.Sprintf("%x", learnerID)},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: owner.Name, UID: owner.UID}},
-		},
-		Data: map[string]string{etcdnames.InitialClusterKey: initialCluster, etcdnames.InitialClusterStateKey: "existing"},
+		Namespace: names.Namespace, Name: names.JoinConfigMap(), Labels: owner.Labels,
+		Annotations:     map[string]string{LearnerAnnotation: fmt.Sprintf("%x", learnerID)},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: owner.Name, UID: owner.UID}},
+		Data:            map[string]string{etcdnames.InitialClusterKey: initialCluster, etcdnames.InitialClusterStateKey: "existing"},
 	}
 }
 

@@ -124,7 +124,7 @@ func Connect(
 		return nil, fmt.Errorf("the Secret %s is invalid: it has no ca.crt", client.ObjectKeyFromObject(serving))
 	}
 	tlsConfig, err := rest.TLSConfigFor(&rest.Config{
-		TLSClientConfig: rest.TLSClientConfig{CAData: bundle, CertData: pair.Cert, KeyData: pair.Key},
+		CAData: bundle, CertData: pair.Cert, KeyData: pair.Key,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the Secret %s is invalid: %w", client.ObjectKeyFromObject(serving), err)

@@ -32,7 +32,7 @@ func hookFor(name, resource string, policy admissionregistrationv1.FailurePolicy
 		SideEffects: new(admissionregistrationv1.SideEffectClassNone),
 		Rules: []admissionregistrationv1.RuleWithOperations{{
 			Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create},
-			Rule:       admissionregistrationv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}},
+			APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource},
 		}},
 	}
 }
@@ -45,11 +45,11 @@ func breakWebhooks(t *testing.T, api kubernetes.Interface) {
 		return admissionregistrationv1.WebhookClientConfig{Service: &admissionregistrationv1.ServiceReference{Namespace: "default", Name: name}}
 	}
 	created(t, api.CoreV1().Services("default").Create, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: "empty"},
-		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "none"}, Ports: []corev1.ServicePort{{Port: 443}}},
+		Name: "empty",
+		Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "none"}, Ports: []corev1.ServicePort{{Port: 443}}},
 	})
 	created(t, api.AdmissionregistrationV1().ValidatingWebhookConfigurations().Create, &admissionregistrationv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: "hooks"},
+		Name: "hooks",
 		Webhooks: []admissionregistrationv1.ValidatingWebhook{
 			hookFor("gone", "pods", admissionregistrationv1.Fail, service("gone")), hookFor("empty", "pods", admissionregistrationv1.Fail, service("empty")),
 			hookFor("open", "pods", admissionregistrationv1.Ignore, service("gone")),
@@ -58,7 +58,7 @@ func breakWebhooks(t *testing.T, api kubernetes.Interface) {
 		},
 	})
 	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, 2*time.Minute, true, func(ctx context.Context) (bool, error) {
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{GenerateName: "s"}}
+		secret := &corev1.Secret{GenerateName: "s"}
 		_, refusal := api.CoreV1().Secrets("default").Create(ctx, secret, metav1.CreateOptions{})
 		return refusal != nil, nil
 	})
@@ -82,7 +82,7 @@ func TestChecksOnAnAPIServer(t *testing.T) {
 	}
 	for name, kubelet := range map[string]string{"old": "v1.33.9", "oldest-allowed": "v1.34.0-eks-1", "new": "v1.38.0", "none": ""} {
 		created(t, api.CoreV1().Nodes().Create, &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{KubeletVersion: kubelet}},
+			Name: name, Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{KubeletVersion: kubelet}},
 		})
 	}
 	if _, err := api.NetworkingV1beta1().ServiceCIDRs().List(t.Context(), metav1.ListOptions{}); err != nil {

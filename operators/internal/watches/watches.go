@@ -31,5 +31,5 @@ func OnChange[T client.Object](inputs func(T) any) builder.Predicates {
 
 // Request returns the request to reconcile an object.
 func Request(namespace, name string) reconcile.Request {
-	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: name}}
+	return reconcile.Request{Namespace: namespace, Name: name}
 }

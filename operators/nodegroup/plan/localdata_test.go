@@ -13,13 +13,13 @@ import (
 // claim adds a claim that no pod uses, and whose volume only the node can reach, by a label with the given key.
 func (w *world) claim(node, key string) *corev1.PersistentVolumeClaim {
 	w.node(node).Labels[key] = node
-	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv-" + node}}
+	volume := &corev1.PersistentVolume{Name: "pv-" + node}
 	volume.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{
 		NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: []corev1.NodeSelectorRequirement{
 			{Key: key, Operator: corev1.NodeSelectorOpIn, Values: []string{node}},
 		}}},
 	}}
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "backups"}}
+	claim := &corev1.PersistentVolumeClaim{Namespace: "fleet", Name: "backups"}
 	claim.Spec.VolumeName = volume.Name
 	w.Cluster.Volumes, w.Cluster.Claims = append(w.Cluster.Volumes, volume), append(w.Cluster.Claims, claim)
 	return claim

@@ -49,11 +49,9 @@ func nodeOf(op *v1alpha1.NodeOperation) string {
 
 func (g *group) createOperation(p purpose, node string, pods ...v1alpha1.PodReference) *v1alpha1.NodeOperation {
 	op := &v1alpha1.NodeOperation{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: g.Namespace, Name: g.Name + "." + string(p), Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name},
-			OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
-		},
-		Spec: v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}, Pods: pods},
+		Namespace: g.Namespace, Name: g.Name + "." + string(p), Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name},
+		OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
+		Spec:            v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}, Pods: pods},
 	}
 	g.operations[p] = op
 	g.out.CreateOperations = append(g.out.CreateOperations, op)

@@ -21,7 +21,7 @@ const packing = `packing: {mode: Auto, targetPercent: 90, hotPercent: 95, window
 func (w *world) busyPod(tenant, node, request, mean string) *corev1.Pod {
 	pod := w.pod(tenant, node, "100Mi")
 	pod.Status.Phase, pod.Spec.Containers[0].Resources.Requests[corev1.ResourceCPU] = corev1.PodRunning, resource.MustParse(request)
-	scaler := v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: tenant}}
+	scaler := v1alpha1.ClusterScaler{Namespace: "fleet", Name: tenant}
 	scaler.Status.Components = []v1alpha1.ScaledComponent{{
 		Name: "kcm", Replicas: 1, MeanCPU: new(resource.MustParse(mean)),
 		Size: v1alpha1.Size{Requests: v1alpha1.Quantities{CPU: new(resource.MustParse(request))}},
@@ -125,8 +125,8 @@ func TestScaleInRespectsVolumeLimits(t *testing.T) {
 		g := w.machines("a", 2, packing)
 		for _, name := range []string{"a-1", "a-2"} {
 			claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}
-			w.pod(name, name, "1Gi").Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: claim}}}
-			volume, csi := &corev1.PersistentVolume{}, &storagev1.CSINode{ObjectMeta: metav1.ObjectMeta{Name: name}}
+			w.pod(name, name, "1Gi").Spec.Volumes = []corev1.Volume{{PersistentVolumeClaim: claim}}
+			volume, csi := &corev1.PersistentVolume{}, &storagev1.CSINode{Name: name}
 			volume.Spec.ClaimRef, volume.Status.Phase = &corev1.ObjectReference{Namespace: name, Name: "data"}, corev1.VolumeBound
 			volume.Spec.CSI = &corev1.CSIPersistentVolumeSource{Driver: "disk"}
 			csi.Spec.Drivers = []storagev1.CSINodeDriver{{Name: "disk", Allocatable: &storagev1.VolumeNodeResources{Count: &limit}}}

@@ -104,14 +104,13 @@ func (d *decision) placeholder(g *group, dem *demand) *corev1.Pod {
 	if dem.kind == headroom {
 		role = "headroom"
 	}
-	return &corev1.Pod{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+	return &corev1.Pod{Spec: spec,
 		Namespace: g.Namespace, Name: g.Name + "-" + role + "-" + id,
 		Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name, v1alpha1.PlaceholderLabel: role},
 		Annotations: map[string]string{
 			"kubernetes.io/description": dem.description, "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
 		},
-		OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
-	}}
+		OwnerReferences: []metav1.OwnerReference{g.ownerReference()}}
 }
 
 // requireNewNode keeps a placeholder off the busy nodes on which its requests would fit. Node affinity cannot do that:

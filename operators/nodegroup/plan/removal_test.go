@@ -61,8 +61,8 @@ func TestScaleInKeepsNodes(t *testing.T) {
 		"two budgets": func(w *world, _ *Group) {
 			for _, name := range []string{"one", "two"} {
 				w.Cluster.Budgets = append(w.Cluster.Budgets, &policyv1.PodDisruptionBudget{
-					ObjectMeta: metav1.ObjectMeta{Namespace: "x", Name: name},
-					Spec:       policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
+					Namespace: "x", Name: name,
+					Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
 				})
 			}
 		},

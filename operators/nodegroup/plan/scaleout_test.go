@@ -76,9 +76,8 @@ func TestNoNodeIsRequestedThatWouldNotHelp(t *testing.T) {
 			w.pod("x", "", "7500Mi")
 		},
 		"its volume is on a full node": func(w *world, _ *Group) {
-			w.pod("x", "", "4Gi").Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{
-				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"},
-			}}}
+			w.pod("x", "", "4Gi").Spec.Volumes = []corev1.Volume{{
+				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}
 			volume := &corev1.PersistentVolume{Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound}}
 			volume.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "x", Name: "data"}
 			volume.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{

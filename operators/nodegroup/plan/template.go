@@ -39,7 +39,7 @@ func (g *group) sample() (newest *corev1.Node) {
 
 // futureNode predicts the next node that the group's provider will create, for scheduling simulations. sample may be nil.
 func (g *group) futureNode(sample *corev1.Node) *corev1.Node {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Labels: g.joinLabels()}}
+	node := &corev1.Node{Labels: g.joinLabels()}
 	node.Labels[corev1.LabelHostname] = "new"
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	node.Status.Allocatable = corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(defaultMaxPods, resource.DecimalSI)}

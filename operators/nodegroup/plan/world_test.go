@@ -43,7 +43,7 @@ func newWorld(t *testing.T) *world {
 
 // group adds a group for the label pool=name, with nodes name-1 and so on.
 func (w *world) group(name string, nodes int, spec string) *Group {
-	g := &v1alpha1.NodeGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: name, UID: types.UID(name)}}
+	g := &v1alpha1.NodeGroup{Namespace: "system", Name: name, UID: types.UID(name)}
 	g.Spec.Selector.MatchLabels = map[string]string{"pool": name}
 	w.Groups = append(w.Groups, Group{NodeGroup: g})
 	added := &w.Groups[len(w.Groups)-1]
@@ -78,10 +78,9 @@ func (w *world) join(g *Group) *corev1.Node {
 	for i := 1; name == "" || w.node(name) != nil; i++ {
 		name = fmt.Sprintf("%s-%d", g.Name, i)
 	}
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
+	node := &corev1.Node{
 		Name: name, UID: types.UID(fmt.Sprint(name, w.Now.Unix())), CreationTimestamp: metav1.NewTime(w.Now),
-		Labels: map[string]string{"pool": g.Name, corev1.LabelArchStable: "amd64", corev1.LabelHostname: name},
-	}}
+		Labels: map[string]string{"pool": g.Name, corev1.LabelArchStable: "amd64", corev1.LabelHostname: name}}
 	node.Spec.ProviderID = "test://" + name
 	node.Status.Allocatable = (&group{Group: *g}).templateResources()
 	node.Status.Allocatable[corev1.ResourcePods] = resource.MustParse("110")
@@ -114,11 +113,10 @@ func (w *world) setReady(node string, status corev1.ConditionStatus) {
 
 // pod adds a tenant's controller manager. Without a node it is unschedulable.
 func (w *world) pod(tenant, node, memory string) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+	pod := &corev1.Pod{
 		Namespace: tenant, Name: "kcm", UID: types.UID(tenant),
 		Labels:          map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: "fleet", v1alpha1.ComponentLabel: "kcm"},
-		OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "kcm", Controller: new(true)}},
-	}}
+		OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "kcm", Controller: new(true)}}}
 	pod.Spec.NodeName = node
 	pod.Spec.Containers = []corev1.Container{{Name: "main", Resources: corev1.ResourceRequirements{
 		Requests: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(memory)},
@@ -137,7 +135,7 @@ func (w *world) block() *v1alpha1.ClusterScaler {
 	size := func(memory string) v1alpha1.Size {
 		return v1alpha1.Size{Requests: v1alpha1.Quantities{Memory: new(resource.MustParse(memory))}}
 	}
-	scaler := v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "x"}}
+	scaler := v1alpha1.ClusterScaler{Namespace: "fleet", Name: "x"}
 	scaler.Status.Mode.Up = v1alpha1.ModeAuto
 	scaler.Status.Components = []v1alpha1.ScaledComponent{
 		{Name: "kcm", Replicas: 1, Size: size("2Gi"), Held: &v1alpha1.HeldChange{Guard: "node-capacity", Wants: size("4Gi")}},

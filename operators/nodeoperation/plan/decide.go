@@ -131,7 +131,7 @@ func NeedsDecision(op *v1alpha1.NodeOperation, replan bool) bool {
 }
 
 func (f *fleet) newRun(op *v1alpha1.NodeOperation) *run {
-	r := &run{fleet: f, Report: Report{Operation: op, Status: *op.Status.DeepCopy()}, spec: op.Spec}
+	r := &run{fleet: f, Operation: op, Status: *op.Status.DeepCopy(), spec: op.Spec}
 	r.Status.RecentMoves = slices.DeleteFunc(r.Status.RecentMoves, func(m v1alpha1.MoveStart) bool { return !isRecent(m, f.Now) })
 	if !r.isRunning() {
 		return r

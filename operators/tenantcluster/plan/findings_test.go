@@ -51,7 +51,7 @@ func TestWarningsLeaveATenantReady(t *testing.T) {
 			t.Errorf("%s is not false, or rotations wait", c)
 		}
 	}
-	*found, w.o.EtcdCluster.Status.Features = finding.Set{Inspection: finding.Inspection{Started: w.o.Now, TrustCurrent: true}}, nil
+	*found, w.o.EtcdCluster.Status.Features = finding.Set{Started: w.o.Now, TrustCurrent: true}, nil
 	p = w.expect(t, 0, "Ready")
 	for _, c := range warnings {
 		if !tenant.IsTrue(p.Status.Conditions, c) {
@@ -69,7 +69,7 @@ func TestFailingWebhookStallsATenantThatServes(t *testing.T) {
 	}
 	w.o.Function.Findings = finding.Set{Pending: true} // The operator has restarted.
 	w.expect(t, time.Second, "Stalled WebhookFailing")
-	w.o.Function.Findings = finding.Set{Inspection: finding.Inspection{Started: w.o.Now}}
+	w.o.Function.Findings = finding.Set{Started: w.o.Now}
 	w.expect(t, time.Second, "Ready")
 
 	w.o.Function.Scheduler, w.o.Function.Findings.LeasesBlocked = "old", "b is slow"

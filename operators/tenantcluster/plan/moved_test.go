@@ -13,7 +13,7 @@ import (
 
 // migrate routes all of the tenant's keys to a healthy standalone cluster, which it returns.
 func (w *world) migrate() *v1alpha1.EtcdCluster {
-	target := &v1alpha1.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "roomy"}, Status: v1alpha1.EtcdClusterStatus{
+	target := &v1alpha1.EtcdCluster{Name: "roomy", Status: v1alpha1.EtcdClusterStatus{
 		Identity: &v1alpha1.EtcdIdentity{ClusterID: "b2", Revision: 5000},
 		Conditions: []metav1.Condition{
 			tenant.ConditionTrue(v1alpha1.AvailableCondition, "Serving", ""), tenant.ConditionTrue(v1alpha1.MembersHealthyCondition, "Healthy", "1 of 1"),

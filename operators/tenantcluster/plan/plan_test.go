@@ -24,7 +24,7 @@ var start = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 func testTenant() *v1alpha1.TenantCluster {
 	one := int32(1)
 	return &v1alpha1.TenantCluster{
-		ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "fleet", UID: "0d3c5ab1-7c1e-4b0a-9a53-3f1f5f0a2b11", Generation: 1},
+		Name: "demo", Namespace: "fleet", UID: "0d3c5ab1-7c1e-4b0a-9a53-3f1f5f0a2b11", Generation: 1,
 		Spec: v1alpha1.TenantClusterSpec{
 			Version: "v1.36.3", Replicas: &one, Expose: v1alpha1.Expose{Type: v1alpha1.ExposeClusterIP},
 			Network: v1alpha1.Network{

@@ -23,7 +23,7 @@ func wantInOrder(t *testing.T, message string, parts ...string) {
 }
 
 func TestRemediesNameTheSafeActionFirst(t *testing.T) {
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "0123abcd"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "prod", Name: "shop", UID: "0123abcd"}
 	tc.Spec.InitialData, tc.Spec.DeletionPolicy = v1alpha1.InitialDataRestore, v1alpha1.DeletionPolicyBackupAndDelete
 	rebuild := locate.StallOf(locate.Locate(tc, locate.Evidence{}, locate.NamespaceMissing))
 	wantInOrder(t, rebuild.Message, "metapilot etcd restore shop --namespace prod", "only if", v1alpha1.RegenerateCredentialsAnnotation)

@@ -111,8 +111,8 @@ func TestMetadataReachesPods(t *testing.T) {
 	w.run()
 	spec := &w.o.Tenant.Spec
 	spec.PodMetadata = []v1alpha1.PodMetadata{
-		{ExtraMetadata: v1alpha1.ExtraMetadata{Labels: map[string]string{"team": "a"}}},
-		{Component: Etcd, ExtraMetadata: v1alpha1.ExtraMetadata{Labels: map[string]string{"team": "b"}}},
+		{Labels: map[string]string{"team": "a"}},
+		{Component: Etcd, Labels: map[string]string{"team": "b"}},
 	}
 	for component, want := range map[string][2]string{Etcd: {"b", ""}, Scheduler: {"a", "tmp"}} {
 		pods, err := template(w.o, w.c, component)

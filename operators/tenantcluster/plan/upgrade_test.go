@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
@@ -222,8 +221,8 @@ func TestUpgradePausesBetweenPhases(t *testing.T) {
 func TestUpgradeTakesABackupFirst(t *testing.T) {
 	w := newUpgradeWorld(t, "v1.35.4")
 	w.o.Upgrade.Backups = []v1alpha1.EtcdBackup{{
-		ObjectMeta: metav1.ObjectMeta{Name: "nightly"},
-		Status:     v1alpha1.EtcdBackupStatus{LastSnapshot: &v1alpha1.BackupSnapshot{Revision: 7}},
+		Name:   "nightly",
+		Status: v1alpha1.EtcdBackupStatus{LastSnapshot: &v1alpha1.BackupSnapshot{Revision: 7}},
 	}}
 	w.spec().Version = "v1.36.3"
 	w.wantRollouts()

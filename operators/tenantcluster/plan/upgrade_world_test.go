@@ -54,9 +54,7 @@ func upgradeWorldOf(t *testing.T, w *world, templates map[string]corev1.PodTempl
 		world: w, t: t, deployed: templates, running: map[string]corev1.PodTemplateSpec{},
 		checkPod: func(*corev1.Pod) Pod { return Pod{Completed: true, Finished: true} },
 	}
-	for component, pods := range templates {
-		u.running[component] = pods
-	}
+	maps.Copy(u.running, templates)
 	u.runUntilQuiet()
 	if !tenant.IsTrue(u.status().Conditions, v1alpha1.ReadyCondition) || u.status().Upgrade != nil || len(u.rollouts) > 0 {
 		t.Fatalf("the tenant does not start at rest: %+v, rollouts %v", u.status(), u.rollouts)

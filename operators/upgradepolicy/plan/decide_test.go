@@ -29,11 +29,11 @@ func selecting(label string) metav1.LabelSelector {
 func newFleet(t *testing.T, tenants []string, policies ...v1alpha1.UpgradePolicySpec) *fleet {
 	f := &fleet{Observed{Now: start}, t}
 	for i, spec := range policies {
-		f.Policies = append(f.Policies, v1alpha1.UpgradePolicy{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("p", i)}, Spec: spec})
+		f.Policies = append(f.Policies, v1alpha1.UpgradePolicy{Name: fmt.Sprint("p", i), Spec: spec})
 	}
 	for _, text := range tenants {
 		words := strings.Fields(text)
-		tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Name: words[0], UID: types.UID(words[0]), Labels: map[string]string{}}}
+		tc := &v1alpha1.TenantCluster{Name: words[0], UID: types.UID(words[0]), Labels: map[string]string{}}
 		for _, label := range words[1:] {
 			tc.Labels[label] = "true"
 		}

@@ -76,7 +76,7 @@ func install(t *testing.T, config *rest.Config, at string) {
 	if _, err := fmt.Sscan(u.Port(), &port); err != nil {
 		t.Fatal(err)
 	}
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "metrics-server"}, Spec: corev1.ServiceSpec{
+	service := &corev1.Service{Name: "metrics-server", Spec: corev1.ServiceSpec{
 		Type: corev1.ServiceTypeExternalName, ExternalName: "localhost", Ports: []corev1.ServicePort{{Port: port}},
 	}}
 	if _, err := kubernetes.NewForConfigOrDie(config).CoreV1().Services("kube-system").Create(t.Context(), service, metav1.CreateOptions{}); err != nil {

@@ -52,12 +52,12 @@ func serve(readings []source.Reading) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc(group, func(w http.ResponseWriter, _ *http.Request) {
 		write(w, metav1.APIResourceList{
-			TypeMeta: metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"}, GroupVersion: "metrics.k8s.io/v1beta1",
+			Kind: "APIResourceList", APIVersion: "v1", GroupVersion: "metrics.k8s.io/v1beta1",
 			APIResources: []metav1.APIResource{{Name: "pods", Namespaced: true, Kind: "PodMetrics", Verbs: metav1.Verbs{"get", "list"}}},
 		})
 	})
 	mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
-		list := metricsv1beta1.PodMetricsList{TypeMeta: metav1.TypeMeta{Kind: "PodMetricsList", APIVersion: "metrics.k8s.io/v1beta1"}}
+		list := metricsv1beta1.PodMetricsList{Kind: "PodMetricsList", APIVersion: "metrics.k8s.io/v1beta1"}
 		if r.URL.Query().Get("labelSelector") == "metapilot.io/tenant" {
 			list.Items = pods(readings)
 		}
@@ -81,8 +81,8 @@ func pods(readings []source.Reading) (all []metricsv1beta1.PodMetrics) {
 			i = len(all)
 			where[key] = i
 			all = append(all, metricsv1beta1.PodMetrics{
-				ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Pod, Labels: map[string]string{"metapilot.io/tenant": "one"}},
-				Timestamp:  metav1.NewTime(r.At), Window: metav1.Duration{Duration: 15 * time.Second},
+				Namespace: r.Namespace, Name: r.Pod, Labels: map[string]string{"metapilot.io/tenant": "one"},
+				Timestamp: metav1.NewTime(r.At), Window: metav1.Duration{Duration: 15 * time.Second},
 				Containers: []metricsv1beta1.ContainerMetrics{{Name: r.Container, Usage: corev1.ResourceList{}}},
 			})
 		}

@@ -7,8 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-
-	"github.com/metapilot/metapilot/recommender/model"
 )
 
 // The kubelet's eviction texts, from k8s.io/kubernetes/pkg/kubelet/eviction/helpers.go in 1.36. offenderPattern also
@@ -59,7 +57,7 @@ func killsFromUsage(pod corev1.ObjectReference, at time.Time, offenders []contai
 	for _, u := range offenders {
 		all = append(all, Kill{
 			Namespace: pod.Namespace, Container: u.container, Cause: Evicted,
-			Kill: model.Kill{Replica: pod.Name, At: at, Limit: u.bytes},
+			Replica: pod.Name, At: at, Limit: u.bytes,
 		})
 	}
 	return all

@@ -58,7 +58,7 @@ func event(message string, annotations ...string) *corev1.Event {
 	e := &corev1.Event{
 		Reason: "Evicted", Message: message, FirstTimestamp: at(5 * time.Second), LastTimestamp: at(5 * time.Second),
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "tc-one", Name: "etcd-0", UID: "u-1"},
-		ObjectMeta:     metav1.ObjectMeta{Namespace: "tc-one", Name: "etcd-0.1", Annotations: map[string]string{}},
+		Namespace:      "tc-one", Name: "etcd-0.1", Annotations: map[string]string{},
 	}
 	for i, key := range []string{"offending_containers", "offending_containers_usage", "starved_resource"}[:len(annotations)] {
 		e.Annotations[key] = annotations[i]

@@ -64,7 +64,7 @@ func OfPod(pod *corev1.Pod, lastMemory func(container string) model.Sample, even
 func killFromTermination(pod *corev1.Pod, container string, terminated *corev1.ContainerStateTerminated, cause Cause) Kill {
 	return Kill{
 		Namespace: pod.Namespace, Container: container, Cause: cause,
-		Kill: model.Kill{Replica: pod.Name, At: terminated.FinishedAt.Time, Limit: podresize.LimitAt(pod, container, terminated)},
+		Replica: pod.Name, At: terminated.FinishedAt.Time, Limit: podresize.LimitAt(pod, container, terminated),
 	}
 }
 

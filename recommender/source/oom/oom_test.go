@@ -23,7 +23,7 @@ func at(after time.Duration) metav1.Time { return metav1.NewTime(noon.Add(after)
 // pod of etcd with a limit of 512 MiB, and a neighbour that is well.
 func pod(changes ...func(*corev1.Pod)) *corev1.Pod {
 	p := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-one", Name: "etcd-0", UID: "u-1", Annotations: map[string]string{}},
+		Namespace: "tc-one", Name: "etcd-0", UID: "u-1", Annotations: map[string]string{},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{
 			{Name: "neighbour", Resources: memory("16Mi")}, {Name: "etcd", Resources: memory("512Mi")},
 		}},

@@ -96,7 +96,7 @@ func (l *Ledger) update(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, ledgerTimeout)
 	defer cancel()
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: shard.From(ctx).Namespace(), Name: ledgerName}}
+	lease := &coordinationv1.Lease{Namespace: shard.From(ctx).Namespace(), Name: ledgerName}
 	if err := l.live.Get(ctx, client.ObjectKeyFromObject(lease), lease); client.IgnoreNotFound(err) != nil {
 		return err
 	}

@@ -20,9 +20,8 @@ func largeTracker() *Tracker {
 	for i := range 10_000 {
 		for _, name := range target.Components {
 			k := fleet.Key{Namespace: "fleet", Name: fmt.Sprintf("tenant-%05d", i), Component: name}
-			tracker.candidates[k] = candidate{Candidate: fleet.Candidate{
-				Key: k, Since: noon, Saving: model.Amounts{CPU: 10}, Risk: int64(i % 5), DryRun: true,
-			}}
+			tracker.candidates[k] = candidate{
+				Key: k, Since: noon, Saving: model.Amounts{CPU: 10}, Risk: int64(i % 5), DryRun: true}
 		}
 	}
 	return tracker

@@ -67,11 +67,9 @@ func (t *Tracker) setScaler(cs *v1alpha1.ClusterScaler) {
 
 func newCandidate(key fleet.Key, c *v1alpha1.ScaledComponent) candidate {
 	return candidate{
-		Candidate: fleet.Candidate{
-			Key: key, Since: c.Turn.Since.Time, Risk: int64(c.Turn.Risk), DryRun: c.Turn.DryRun,
-			Saving: convert.AmountsFromAPI(c.Turn.Saving.Requests),
-		},
-		size: convert.SizeFromAPI(c.Size),
+		Key: key, Since: c.Turn.Since.Time, Risk: int64(c.Turn.Risk), DryRun: c.Turn.DryRun,
+		Saving: convert.AmountsFromAPI(c.Turn.Saving.Requests),
+		size:   convert.SizeFromAPI(c.Size),
 	}
 }
 

@@ -221,7 +221,7 @@ func TestNewSuspensionIsReportedOnce(t *testing.T) {
 	if _, again := tracker.reschedule(now.Add(time.Minute)); len(again) != 0 {
 		t.Errorf("reported again: %+v", again)
 	}
-	p := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
+	p := &v1alpha1.ScalingPolicy{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}
 	p.Spec.Fleet = &v1alpha1.FleetPolicy{}
 	if tracker.setPolicy(p); tracker.eventSubject(reported[0]) != p {
 		t.Error("with a policy, the event is about", tracker.eventSubject(reported[0]))

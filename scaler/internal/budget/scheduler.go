@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	toolscache "k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -120,7 +119,7 @@ func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensio
 			"%s, until %s", stop.Says, stop.Until.UTC().Format("2006-01-02 15:04 MST"))
 	}
 	for _, key := range admitted {
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+		cs := &v1alpha1.ClusterScaler{Namespace: key.Namespace, Name: key.Name}
 		select {
 		case s.admitted <- event.GenericEvent{Object: cs}:
 		case <-ctx.Done():
@@ -150,7 +149,7 @@ func (t *Tracker) eventSubject(stop fleet.Suspension) client.Object {
 		}
 	}
 	return &v1alpha1.ClusterScaler{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: latest.key.Namespace, Name: latest.key.Name},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler",
+		Namespace: latest.key.Namespace, Name: latest.key.Name,
 	}
 }

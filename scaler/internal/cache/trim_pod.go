@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
@@ -19,14 +18,12 @@ const GoMemLimitEnv = "GOMEMLIMIT"
 func trimPod(pod *corev1.Pod) *corev1.Pod {
 	trimmed := &corev1.Pod{
 		TypeMeta: pod.TypeMeta,
-		ObjectMeta: metav1.ObjectMeta{
-			Name: pod.Name, Namespace: pod.Namespace, UID: pod.UID,
-			ResourceVersion: pod.ResourceVersion, Generation: pod.Generation,
-			Labels: pod.Labels, Annotations: trimAnnotations(pod.Annotations),
-			CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
-			DeletionGracePeriodSeconds: pod.DeletionGracePeriodSeconds,
-		},
-		Spec: trimPodSpec(&pod.Spec),
+		Name:     pod.Name, Namespace: pod.Namespace, UID: pod.UID,
+		ResourceVersion: pod.ResourceVersion, Generation: pod.Generation,
+		Labels: pod.Labels, Annotations: trimAnnotations(pod.Annotations),
+		CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
+		DeletionGracePeriodSeconds: pod.DeletionGracePeriodSeconds,
+		Spec:                       trimPodSpec(&pod.Spec),
 		Status: corev1.PodStatus{
 			Phase: pod.Status.Phase, ObservedGeneration: pod.Status.ObservedGeneration, PodIP: pod.Status.PodIP,
 			Conditions:        filter(pod.Status.Conditions, isRelevantCondition),

@@ -58,7 +58,7 @@ func Setup(m ctrl.Manager, index target.Index, targets *target.Resolver, vpas *v
 }
 
 func namespaceOf(_ context.Context, o client.Object) []reconcile.Request {
-	return []reconcile.Request{{NamespacedName: client.ObjectKey{Name: o.GetNamespace()}}}
+	return []reconcile.Request{{Name: o.GetNamespace()}}
 }
 
 func componentsOf(cs client.Object) sets.Set[types.UID] {

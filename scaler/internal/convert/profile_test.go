@@ -17,7 +17,7 @@ func etcdProfile(extra ...metav1.Condition) *v1alpha1.WorkloadProfile {
 	q := func(s string) *resource.Quantity { return new(resource.MustParse(s)) }
 	at := metav1.NewTime(noon)
 	return &v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{Name: "etcd"},
+		Name: "etcd",
 		Status: v1alpha1.WorkloadProfileStatus{
 			Algorithm: "peak-trend", LastSample: &at,
 			Containers: []v1alpha1.ContainerProfile{{Name: "sidecar"}, {

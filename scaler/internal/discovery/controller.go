@@ -75,7 +75,7 @@ func (r *Reconciler) namespacesOf(ctx context.Context, o client.Object) (request
 		affected = workloads
 	}
 	for _, one := range affected {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Name: one.GetNamespace()}})
+		requests = append(requests, reconcile.Request{Name: one.GetNamespace()})
 	}
 	return requests
 }
@@ -142,7 +142,7 @@ func partition(
 func (r *Reconciler) ensure(
 	ctx context.Context, p *v1alpha1.ScalingPolicy, key client.ObjectKey, existing *v1alpha1.ClusterScaler, refs []v1alpha1.WorkloadRef,
 ) (err error) {
-	cs := cmp.Or(existing.DeepCopy(), &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
+	cs := cmp.Or(existing.DeepCopy(), &v1alpha1.ClusterScaler{Namespace: key.Namespace, Name: key.Name})
 	cs.Labels, cs.Spec.Workloads = labels.Merge(cs.Labels, p.Spec.Selector.MatchLabels), refs
 	metav1.SetMetaDataAnnotation(&cs.ObjectMeta, v1alpha1.DiscoveredByAnnotation, p.Namespace+"/"+p.Name)
 	switch {
@@ -172,8 +172,8 @@ func (r *Reconciler) ensureProfile(ctx context.Context, cs *v1alpha1.ClusterScal
 	}
 	owner := metav1.OwnerReference{APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID}
 	return client.IgnoreAlreadyExists(r.client.Create(ctx, &v1alpha1.WorkloadProfile{
-		ObjectMeta: metav1.ObjectMeta{Namespace: cs.Namespace, Name: workloadKey(ref.Kind, ref.Name), OwnerReferences: []metav1.OwnerReference{owner}},
-		Spec:       v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{Kind: ref.Kind, Name: ref.Name}},
+		Namespace: cs.Namespace, Name: workloadKey(ref.Kind, ref.Name), OwnerReferences: []metav1.OwnerReference{owner},
+		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{Kind: ref.Kind, Name: ref.Name}},
 	}))
 }
 

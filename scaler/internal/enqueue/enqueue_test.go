@@ -28,7 +28,7 @@ import (
 )
 
 func request(name string) reconcile.Request {
-	return reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "fleet", Name: name}}
+	return reconcile.Request{Namespace: "fleet", Name: name}
 }
 
 func newQueue(t *testing.T) priorityqueue.PriorityQueue[reconcile.Request] {
@@ -43,7 +43,7 @@ func mapperOf(t *testing.T, now clock.PassiveClock, names ...string) *Mapper {
 	store := toolscache.NewIndexer(toolscache.MetaNamespaceKeyFunc, toolscache.Indexers{})
 	index, err := target.NewIndex(store)
 	for _, name := range names {
-		err = errors.Join(err, store.Add(&v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}))
+		err = errors.Join(err, store.Add(&v1alpha1.ClusterScaler{Namespace: "fleet", Name: name}))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestNewLeaderStartsWithUnhandledOOMKills(t *testing.T) {
 		{"unhandled", "OOMKilled", "1Gi", time.Minute},
 	} {
 		terminated := &corev1.ContainerStateTerminated{Reason: tc.reason, FinishedAt: metav1.NewTime(time.Now().Add(-tc.age))}
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: tc.pod}}
+		pod := &corev1.Pod{Name: tc.pod}
 		pod.Spec.Containers = []corev1.Container{{Name: "etcd", Resources: *limit(tc.limit)}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
 			Name: "etcd", Resources: limit("1Gi"), LastTerminationState: corev1.ContainerState{Terminated: terminated},

@@ -15,7 +15,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -78,7 +77,7 @@ func (s *Store) SetStatus(ctx context.Context, r *v1alpha1.ScalingRecord, status
 	if err != nil {
 		return err
 	}
-	ref := &v1alpha1.ScalingRecord{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}}
+	ref := &v1alpha1.ScalingRecord{Namespace: r.Namespace, Name: r.Name}
 	err = s.client.Status().Patch(ctx, ref, client.RawPatch(types.MergePatchType, data), client.FieldOwner(actuator.Owner))
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("updating the status of ScalingRecord %s: %w", r.Name, err)

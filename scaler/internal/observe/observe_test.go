@@ -35,7 +35,7 @@ func TestOnlyInsufficientResourcesMakeASizePending(t *testing.T) {
 // If a pod without conditions had been unready forever, it would roll a scale-down back at once.
 func TestNewPodIsUnreadySinceItsCreation(t *testing.T) {
 	created := noon.Add(-time.Second)
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "new", CreationTimestamp: metav1.NewTime(created)}}
+	pod := &corev1.Pod{Name: "new", CreationTimestamp: metav1.NewTime(created)}
 	if got := Pod(pod, "etcd", model.Size{}, noon); got.Ready || !got.Turned.Equal(created) {
 		t.Errorf("ready is %t since %s", got.Ready, got.Turned)
 	}

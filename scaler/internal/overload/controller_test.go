@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -105,7 +104,7 @@ func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
 		_, err := w.controller.Reconcile(w.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(w.tenant())})
 		must(w.T, err)
 	}
-	records, err := w.controller.history.List(w.Context(), &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Name: "a"}})
+	records, err := w.controller.history.List(w.Context(), &v1alpha1.ClusterScaler{Name: "a"})
 	must(w.T, err)
 	return records
 }

@@ -123,13 +123,11 @@ func (o *observed) newRecord(s *storm, rule *v1alpha1.APIGatewayRule, windowSeco
 	cs, now, dryRun := o.scaler, metav1.NewMicroTime(o.now), !o.mayEnforce(rule)
 	id := shortHash(o.tenant.UID, rule.Name, dryRun, o.now.Truncate(time.Minute).Unix())
 	return &v1alpha1.ScalingRecord{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: fmt.Sprintf("%s-%s-%s", cs.Name, id, v1alpha1.APIGatewayComponent), Namespace: cs.Namespace,
-			Labels: map[string]string{record.ScalerLabel: cs.Name, v1alpha1.ComponentLabel: v1alpha1.APIGatewayComponent},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
-			}},
-		},
+		Name: fmt.Sprintf("%s-%s-%s", cs.Name, id, v1alpha1.APIGatewayComponent), Namespace: cs.Namespace,
+		Labels: map[string]string{record.ScalerLabel: cs.Name, v1alpha1.ComponentLabel: v1alpha1.APIGatewayComponent},
+		OwnerReferences: []metav1.OwnerReference{{
+			APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
+		}},
 		Spec: v1alpha1.ScalingRecordSpec{
 			Scaler: cs.Name, TargetUID: o.tenant.UID, Component: v1alpha1.APIGatewayComponent,
 			Decision: v1alpha1.DecisionProtect, DryRun: dryRun, Rule: rule, Source: "gateway", SeenAt: now, DecidedAt: now,

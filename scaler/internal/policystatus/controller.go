@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/fluxcd/pkg/runtime/predicates"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -37,7 +36,7 @@ import (
 const debounce = 5 * time.Second
 
 // allPolicies is the only request that the controller handles.
-var allPolicies = reconcile.Request{NamespacedName: types.NamespacedName{Name: "all"}}
+var allPolicies = reconcile.Request{Name: "all"}
 
 // Reconciler writes the status of ScalingPolicies.
 type Reconciler struct {

@@ -23,13 +23,13 @@ func TestATenantContributesOnlyItsOwnProfiles(t *testing.T) {
 	}
 	labels := map[string]string{v1alpha1.TenantLabel: "owner", v1alpha1.FleetLabel: "fleet"}
 	cache := fake.NewClientBuilder().WithScheme(scheme).
-		WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tc-owner", Labels: labels}})
+		WithObjects(&corev1.Namespace{Name: "tc-owner", Labels: labels})
 	for name, namespace := range map[string]string{"owner": "tc-owner", "neighbor": "tc-owner", "new": ""} {
-		tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}
+		tc := &v1alpha1.TenantCluster{Namespace: "fleet", Name: name}
 		tc.Status.Namespace = namespace
 		cache.WithObjects(tc)
 	}
-	profile := &v1alpha1.WorkloadProfile{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-owner", Name: "etcd"}}
+	profile := &v1alpha1.WorkloadProfile{Namespace: "tc-owner", Name: "etcd"}
 	profile.Spec.TargetRef = v1alpha1.ProfileTarget{Kind: "StatefulSet", Name: "etcd"}
 	profile.Status.LastSample = new(metav1.Now())
 	profile.Status.Containers = []v1alpha1.ContainerProfile{{Name: "etcd"}}
@@ -37,7 +37,7 @@ func TestATenantContributesOnlyItsOwnProfiles(t *testing.T) {
 	c := cache.WithObjects(profile).Build()
 	e := &Estimator{cache: c, profiles: observe.NewProfiles(c, true), clock: clock.RealClock{}}
 	for name, want := range map[string]int{"owner": 1, "neighbor": 0, "new": 0} {
-		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}
+		cs := &v1alpha1.ClusterScaler{Namespace: "fleet", Name: name}
 		samples := map[modelKey][]fit.Tenant{}
 		if err := e.addSamples(t.Context(), cs, samples); err != nil || len(samples) != want {
 			t.Errorf("%s: got samples %v, error %v; want %d", name, samples, err, want)

@@ -20,7 +20,7 @@ func TestHibernationKeepsHistoryAndEndsPendingChanges(t *testing.T) {
 		Name: "etcd-events", Replicas: 3, Held: &v1alpha1.HeldChange{Guard: "bounds"}, Causes: []v1alpha1.Cause{{}},
 		Waits: "the component has no pods", UsageUnknown: "no samples",
 	}}
-	tenant := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
+	tenant := &v1alpha1.TenantCluster{Name: "demo"}
 	s := Build(&Input{Scaler: cs, Now: time.Now(), Target: &target.Target{
 		Tenant: tenant, Hibernated: true, Layers: policy.For(plan.Defaults(), cs, nil),
 	}})

@@ -184,7 +184,7 @@ func TestCausesIgnoreNoise(t *testing.T) {
 
 // healthyInput has one component at its size, and the conditions that the previous release stored.
 func healthyInput() *Input {
-	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Generation: 2}}
+	cs := &v1alpha1.ClusterScaler{Generation: 2}
 	cs.Status.Conditions = []metav1.Condition{
 		conditions.IsNot(v1alpha1.StalledCondition, "NotStalled", ""),
 		conditions.IsNot(v1alpha1.ReconcilingCondition, "NotReconciling", ""),

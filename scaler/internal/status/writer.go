@@ -62,7 +62,7 @@ func (w *Writer) Write(
 		return false, err
 	}
 	// Request only metadata in the response; the watch delivers the rest.
-	ref := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: cs.Namespace, Name: cs.Name}}
+	ref := &metav1.PartialObjectMetadata{Namespace: cs.Namespace, Name: cs.Name}
 	ref.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ClusterScaler"))
 	err = w.client.Status().Patch(ctx, ref, client.RawPatch(types.MergePatchType, data), client.FieldOwner(actuator.Owner))
 	return err == nil, client.IgnoreNotFound(err)

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/yaml"
 
@@ -14,7 +13,7 @@ import (
 func TestStaleCacheTimesOutAfterARestore(t *testing.T) {
 	now := clocktesting.NewFakePassiveClock(time.Now())
 	writes := NewWrites(now)
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{UID: "u", Generation: 3}}
+	tc := &v1alpha1.TenantCluster{UID: "u", Generation: 3}
 	if writes.Record(tc.UID, 5); !writes.CacheIsStale(tc) {
 		t.Error("generation 3 counts as current after 5 was written")
 	}

@@ -136,7 +136,7 @@ func (t *Tracker) read(ctx context.Context) (*coordinationv1.Lease, error) {
 	if s := shard.From(ctx); s != nil {
 		leader = s.LeaseName()
 	}
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: t.namespace, Name: leader + "-uptime"}}
+	lease := &coordinationv1.Lease{Namespace: t.namespace, Name: leader + "-uptime"}
 	return lease, client.IgnoreNotFound(t.live.Get(ctx, client.ObjectKeyFromObject(lease), lease))
 }
 

@@ -268,7 +268,7 @@ func TestTrust(t *testing.T) {
 		t.Fatal(err)
 	}
 	cluster := func(file, data string) *rest.Config {
-		return &rest.Config{TLSClientConfig: rest.TLSClientConfig{CAFile: file, CAData: []byte(data)}}
+		return &rest.Config{CAFile: file, CAData: []byte(data)}
 	}
 	for name, tc := range map[string]struct {
 		file    string

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -32,7 +31,7 @@ func struggling(n int) string {
 }
 
 func observe(st *stage) model.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: "kube-apiserver-1"}}
+	pod := &corev1.Pod{Namespace: "tc-demo", Name: "kube-apiserver-1"}
 	o := model.Observed{Now: st.clock.Now(), Pods: []model.Pod{{Running: true, Ready: true, Node: "node-1", Throttled: -1}}}
 	o.Pods[0].Actual.Limits = model.Amounts{CPU: 400, Memory: 512 << 20}
 	st.Look(source.Component{Container: "kube-apiserver", Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}, &o)

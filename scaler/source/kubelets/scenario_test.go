@@ -13,7 +13,6 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/metapilot/metapilot/scaler/model"
@@ -64,7 +63,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 	},
 	// reclaim: the memory of kube-apiserver-1, which has a limit of 512Mi, and whether that needs a reconcile.
 	"reclaim": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: "kube-apiserver-1"}}
+		pod := &corev1.Pod{Namespace: "tc-demo", Name: "kube-apiserver-1"}
 		o := model.Observed{Now: st.clock.Now(), Pods: []model.Pod{{Running: true, Node: "node-1"}}}
 		o.Pods[0].Actual.Limits.Memory = 512 << 20
 		st.Look(source.Component{Container: "kube-apiserver", Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}, &o)
@@ -77,7 +76,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 	},
 	// wait: the share of time in which kube-apiserver-1 waits for CPU.
 	"wait": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: "kube-apiserver-1"}}
+		pod := &corev1.Pod{Namespace: "tc-demo", Name: "kube-apiserver-1"}
 		o := model.Observed{Now: st.clock.Now(), Pods: []model.Pod{{Running: true, Node: "node-1"}}}
 		o.Pods[0].Actual.Limits.Memory = 512 << 20
 		st.Look(source.Component{Container: "kube-apiserver", Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}, &o)

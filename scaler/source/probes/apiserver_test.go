@@ -98,7 +98,7 @@ func (w *world) letIn(t *testing.T) {
 	t.Helper()
 	meta := metav1.ObjectMeta{Namespace: v1alpha1.ProbesNamespace, Name: "prober"}
 	for _, o := range []client.Object{
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ProbesNamespace}},
+		&corev1.Namespace{Name: v1alpha1.ProbesNamespace},
 		&rbacv1.Role{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"create", "list", "watch"}}}},
 		&rbacv1.RoleBinding{ObjectMeta: meta, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "prober"},
 			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: v1alpha1.ProbesUser}}},
@@ -317,7 +317,7 @@ func tells(t *testing.T, w *world) {
 	w.tenant(t, "shut", closedPort(t), true)
 	w.tenant(t, "keyless", w.address, true)
 	w.tenant(t, "young", w.address, false)
-	must(t, w.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-keyless", Name: v1alpha1.ProbesSecret}}))
+	must(t, w.Delete(t.Context(), &corev1.Secret{Namespace: "tc-keyless", Name: v1alpha1.ProbesSecret}))
 	var told []model.Fleet
 	s := New(w.tenants, w, clock.RealClock{}, Config{Period: time.Second, Rate: 100}, func(f model.Fleet) { told = append(told, f) })
 	ctx, cancel := context.WithCancel(t.Context())
@@ -382,13 +382,11 @@ func (w *world) tenant(t *testing.T, name, address string, usable bool) {
 	must(t, w.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, tc))
 	tc.Status.Namespace, tc.Status.Initialization.ControlPlaneInitialized = "tc-"+name, usable
 	must(t, w.Status().Update(t.Context(), tc))
-	must(t, w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tc-" + name}}))
+	must(t, w.Create(t.Context(), &corev1.Namespace{Name: "tc-" + name}))
 	must(t, w.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "tc-" + name, Name: v1alpha1.ProbesSecret,
-			Labels: map[string]string{v1alpha1.FleetLabel: "default", v1alpha1.TenantLabel: name},
-		},
-		Data: map[string][]byte{corev1.TLSCertKey: w.prober.CertData, corev1.TLSPrivateKeyKey: w.prober.KeyData, corev1.ServiceAccountRootCAKey: w.prober.CAData},
+		Namespace: "tc-" + name, Name: v1alpha1.ProbesSecret,
+		Labels: map[string]string{v1alpha1.FleetLabel: "default", v1alpha1.TenantLabel: name},
+		Data:   map[string][]byte{corev1.TLSCertKey: w.prober.CertData, corev1.TLSPrivateKeyKey: w.prober.KeyData, corev1.ServiceAccountRootCAKey: w.prober.CAData},
 	}))
 }
 

@@ -122,7 +122,7 @@ func realMetrics(t *testing.T, env *testenv.Env) (server, member []string) {
 	commits := regexp.MustCompile(commit + `_count \d+`)
 	for range 2 {
 		require.Eventually(t, 2*time.Minute, func() error {
-			configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "a"}}
+			configMap := &corev1.ConfigMap{GenerateName: "a"}
 			_, createErr := clients.CoreV1().ConfigMaps("default").Create(t.Context(), configMap, metav1.CreateOptions{})
 			text, err := clients.RESTClient().Get().AbsPath("/metrics").DoRaw(t.Context())
 			if err := errors.Join(createErr, err); err != nil {

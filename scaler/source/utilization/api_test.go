@@ -68,7 +68,7 @@ func TestUsageHasAConnectionOfItsOwn(t *testing.T) {
 	s.EnableHTTP2 = true
 	s.StartTLS()
 	defer s.Close()
-	stream, err := NewStream(&rest.Config{Host: s.URL, TLSClientConfig: rest.TLSClientConfig{Insecure: true}})
+	stream, err := NewStream(&rest.Config{Host: s.URL, Insecure: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -111,7 +111,7 @@ func look(t *testing.T, st *stage, d *datadriven.TestData) string {
 // pod whose container runs since then.
 func pod(name string, since time.Time) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-one", Name: name, CreationTimestamp: metav1.NewTime(noon.Add(-time.Hour))},
+		Namespace: "tc-one", Name: name, CreationTimestamp: metav1.NewTime(noon.Add(-time.Hour)),
 		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
 			{Name: "neighbour", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(noon)}}},
 			{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(since)}}},

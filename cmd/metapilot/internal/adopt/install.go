@@ -74,9 +74,7 @@ func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client
 		return nil
 	}
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: in.key.Namespace, Name: in.encryptionRef.Name, Labels: map[string]string{v1alpha1.TenantReadableLabel: "true"},
-		},
+		Namespace: in.key.Namespace, Name: in.encryptionRef.Name, Labels: map[string]string{v1alpha1.TenantReadableLabel: "true"},
 		Data: map[string][]byte{in.encryptionRef.Key: in.encryptionConfig},
 	}
 	key, existing := client.ObjectKeyFromObject(secret), &corev1.Secret{}

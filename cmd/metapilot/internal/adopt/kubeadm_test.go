@@ -92,7 +92,7 @@ func (f *fixture) override(spec string) {
 }
 
 func newFixture(t *testing.T, etcd *clientv3.Client) *fixture {
-	f := &fixture{T: t, etcd: etcd, options: options{pkiDir: t.TempDir()}, afterSnapshot: func() {}}
+	f := &fixture{T: t, etcd: etcd, pkiDir: t.TempDir(), afterSnapshot: func() {}}
 	f.remove("/registry/")
 	signing, err := pki.NewSigningKey()
 	f.must(err)
@@ -195,7 +195,7 @@ func TestKubeadmSource(t *testing.T) {
 }
 
 func TestUnusableCAIsRefused(t *testing.T) {
-	f := &fixture{T: t, options: options{pkiDir: t.TempDir()}}
+	f := &fixture{T: t, pkiDir: t.TempDir()}
 	signing, err := pki.NewSigningKey()
 	f.must(err)
 	f.write("sa.pub", string(signing.Cert))

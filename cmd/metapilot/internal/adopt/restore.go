@@ -70,7 +70,7 @@ func (in *installer) createRestore(ctx context.Context, s snapshot) (*v1alpha1.E
 		case !apierrors.IsNotFound(err):
 			return "", err
 		}
-		*er = v1alpha1.EtcdRestore{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name}}
+		*er = v1alpha1.EtcdRestore{Namespace: name.Namespace, Name: name.Name}
 		er.Spec.ClusterRef.Name = ec.Name
 		er.Spec.Backup = &v1alpha1.RestoreFromBackup{Upload: true, AllowForeign: true, UseSourceCredentials: true}
 		return "", in.client.Create(ctx, er, client.FieldOwner(fieldManager), client.FieldValidation(metav1.FieldValidationStrict))

@@ -8,7 +8,6 @@ import (
 	"helm.sh/helm/v4/pkg/chart/common/util"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -62,7 +61,7 @@ func production(f fixture) {
 	f.apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdInspection, metadata: {name: paused, namespace: fleet},
   spec: {clusterRef: {name: next}, suspend: true}}`)
 	f.apply(backup, "plain", "a-pods", false)
-	f.must(f.client.Status().Patch(f.Context(), &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "a"}},
+	f.must(f.client.Status().Patch(f.Context(), &v1alpha1.TenantCluster{Namespace: "fleet", Name: "a"},
 		client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "next"}, "dedicatedEtcds": [
 		{"name": "etcd-pods", "resource": "pods", "routed": true}, {"name": "etcd-leases", "resource": "leases"}]}}`))))
 	expectDetails("an active EtcdBackup of next, an active EtcdInspection of next, a current and intact backup of a-pods, " +

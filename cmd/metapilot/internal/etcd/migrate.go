@@ -114,7 +114,7 @@ func (m *migrateOptions) start(cmd *cobra.Command, o *cli.Options, from, to stri
 		return nil, nil, err
 	}
 	migration := &v1alpha1.EtcdMigration{
-		ObjectMeta: metav1.ObjectMeta{Namespace: source.Namespace, GenerateName: from[:min(len(from), 50)] + "-"},
+		Namespace: source.Namespace, GenerateName: from[:min(len(from), 50)] + "-",
 		Spec: v1alpha1.EtcdMigrationSpec{
 			Source: v1alpha1.EtcdClusterRef{Name: from}, Target: v1alpha1.EtcdClusterRef{Name: to}, Mode: mode, DryRun: m.dryRun,
 			Soak: durationIfSet(cmd.Flags(), "soak", m.soak), MaxPause: durationIfSet(cmd.Flags(), "max-pause", m.maxPause),

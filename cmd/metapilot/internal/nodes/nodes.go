@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -126,7 +125,7 @@ func nodeOperationCommand(o *cli.Options, verb, short, spec, outcome string) *co
 		Example: "  metapilot nodes " + verb + " drain-x7k2p",
 	}
 	return o.RunWithClient(cmd, func(cmd *cobra.Command, c client.Client, key client.ObjectKey) (cli.Result, error) {
-		op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: o.SystemNamespace, Name: key.Name}}
+		op := &v1alpha1.NodeOperation{Namespace: o.SystemNamespace, Name: key.Name}
 		if err := c.Get(cmd.Context(), client.ObjectKeyFromObject(op), op); err != nil {
 			return cli.Result{}, fmt.Errorf("reading the NodeOperation in namespace %s: %w", o.SystemNamespace, err)
 		}

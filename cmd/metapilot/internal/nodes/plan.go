@@ -140,7 +140,7 @@ func planDrain(ctx context.Context, o *cli.Options, d drainOptions, names []stri
 
 // operation returns a NodeOperation that lists the planned nodes by name, so that the controller cannot choose others.
 func (p drainPlan) operation(namespace, name string, limits v1alpha1.MoveLimits) *v1alpha1.NodeOperation {
-	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: p.spec}
+	op := &v1alpha1.NodeOperation{Namespace: namespace, Name: name, Spec: p.spec}
 	if name == "" {
 		op.GenerateName = "drain-"
 	}

@@ -36,9 +36,9 @@ func TestDownsAreReadFromAPIServer(t *testing.T) {
 		"apiVersion": v1alpha1.GroupVersion.String(), "kind": "TenantCluster", "spec": map[string]any{"version": "v1.35.4"},
 		"metadata": map[string]any{"name": "one", "namespace": "default", "labels": map[string]any{"stage": "prod"}},
 	}}))
-	must(t, c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}}))
-	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Name: "fleet", Namespace: v1alpha1.SystemNamespace}}
-	policy.Spec.Fleet = &v1alpha1.FleetPolicy{GroupBy: "stage", FleetBudgets: v1alpha1.FleetBudgets{Downs: &v1alpha1.FleetBudget{Within: metav1.Duration{Duration: time.Hour}}}}
+	must(t, c.Create(t.Context(), &corev1.Namespace{Name: v1alpha1.SystemNamespace}))
+	policy := &v1alpha1.ScalingPolicy{Name: "fleet", Namespace: v1alpha1.SystemNamespace}
+	policy.Spec.Fleet = &v1alpha1.FleetPolicy{GroupBy: "stage", Downs: &v1alpha1.FleetBudget{Within: metav1.Duration{Duration: time.Hour}}}
 	must(t, c.Create(t.Context(), policy))
 	shows(t, c, "prod", "not scheduled", "0 scale-downs per 1h")
 

@@ -37,7 +37,7 @@ func TestOverrideWarnsAboutAnotherFieldManager(t *testing.T) {
 }
 
 func TestSizesAreNotCurrentBeforeTheFirstStatus(t *testing.T) {
-	if sizesAreCurrent(&v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Generation: 1}}) {
+	if sizesAreCurrent(&v1alpha1.TenantCluster{Generation: 1}) {
 		t.Error("sizes count as current before the master-operator has reported any")
 	}
 }

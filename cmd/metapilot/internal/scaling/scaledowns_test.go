@@ -15,7 +15,7 @@ import (
 // writeQueueOf reads objects of a fleet, each with its kind.
 func writeQueueOf(t *testing.T, d *datadriven.TestData, out *render.Text, now time.Time) {
 	var f scaler.Fleet
-	for _, document := range strings.Split(d.Input, "\n--\n") {
+	for document := range strings.SplitSeq(d.Input, "\n--\n") {
 		take(t, d, document, &f)
 	}
 	o := queueFilter{limit: 50}

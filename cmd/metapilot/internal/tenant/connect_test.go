@@ -17,7 +17,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
@@ -30,9 +29,9 @@ import (
 
 func apiServerPod(name string, ready corev1.ConditionStatus) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: name, Labels: map[string]string{
+		Namespace: "tc-demo", Name: name, Labels: map[string]string{
 			v1alpha1.TenantLabel: "demo", v1alpha1.FleetLabel: "fleet", v1alpha1.ComponentLabel: "kube-apiserver",
-		}},
+		},
 		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
 	}
 }
@@ -48,9 +47,9 @@ func testTunnel(t *testing.T, servers map[string]*httptest.Server) *tunnel {
 	scheme := runtime.NewScheme()
 	must(t, err, corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme))
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo-kubeconfig"}, Data: map[string][]byte{"value": kubeconfig},
+		Namespace: "fleet", Name: "demo-kubeconfig", Data: map[string][]byte{"value": kubeconfig},
 	}
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "fleet", Name: "demo"}
 	tc.Status.Namespace = "tc-demo"
 	return &tunnel{
 		tenant: tc,

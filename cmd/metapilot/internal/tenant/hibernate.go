@@ -125,7 +125,7 @@ func patchSpec(ctx context.Context, c client.Client, key client.ObjectKey, patch
 		return nil, err
 	}
 	// Decode into a new object, because the old one would keep the fields that the patch removes.
-	tc = &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	tc = &v1alpha1.TenantCluster{Namespace: key.Namespace, Name: key.Name}
 	// Strict, because a CRD of an earlier release would drop the field silently.
 	if err := c.Patch(ctx, tc, client.RawPatch(types.MergePatchType, body),
 		client.FieldOwner(hibernateManager), client.FieldValidation(metav1.FieldValidationStrict)); err != nil {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/metapilot/metapilot/internal/credentials/userconfig"
@@ -33,7 +32,7 @@ func TestEditsOfTheKubeconfigSecretAreNotPrinted(t *testing.T) {
 		"proxy":   {"    server:", "    proxy-url: http://proxy.example.org\n    server:"},
 	} {
 		edited := []byte(strings.NewReplacer(edit...).Replace(string(want)))
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "shop-kubeconfig"}, Data: map[string][]byte{"value": edited}}
+		secret := &corev1.Secret{Namespace: "fleet", Name: "shop-kubeconfig", Data: map[string][]byte{"value": edited}}
 		got, err := readKubeconfig(t.Context(), fake.NewClientBuilder().WithObjects(secret).Build(), "fleet", "shop")
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: got %v and\n%s", name, err, got)

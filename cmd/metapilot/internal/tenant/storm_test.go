@@ -27,7 +27,7 @@ type stormFixture struct {
 
 func newStormFixture(t *testing.T) *stormFixture {
 	t.Helper()
-	f := &stormFixture{clusterScaler: &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo"}}}
+	f := &stormFixture{clusterScaler: &v1alpha1.ClusterScaler{Namespace: "fleet", Name: "demo"}}
 	f.clusterScaler.Status.Mode.Up = v1alpha1.ModeAuto
 	tunnel := testTunnel(t, map[string]*httptest.Server{"first": httptest.NewTLSServer(f)})
 	f.storm = &storm{tunnel: tunnel, out: &f.output, objects: 3, waveDuration: 10 * time.Millisecond}
@@ -48,9 +48,9 @@ func (f *stormFixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func rescueRecord(name string, phase v1alpha1.RecordPhase) *v1alpha1.ScalingRecord {
 	r := &v1alpha1.ScalingRecord{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name},
-		Spec:       v1alpha1.ScalingRecordSpec{Scaler: "demo", Component: "etcd", Source: model.OOMSource, Reason: name + " kill"},
-		Status:     v1alpha1.ScalingRecordStatus{Phase: phase},
+		Namespace: "fleet", Name: name,
+		Spec:   v1alpha1.ScalingRecordSpec{Scaler: "demo", Component: "etcd", Source: model.OOMSource, Reason: name + " kill"},
+		Status: v1alpha1.ScalingRecordStatus{Phase: phase},
 	}
 	if phase == v1alpha1.PhaseEffective {
 		r.Status.EffectiveAt = new(metav1.NowMicro())

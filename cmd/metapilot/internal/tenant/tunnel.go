@@ -106,8 +106,8 @@ func (t *tunnel) adminConfig(ctx context.Context) (*rest.Config, error) {
 		return nil, err
 	}
 	config := &rest.Config{
-		Host:            "https://" + loopback,
-		TLSClientConfig: rest.TLSClientConfig{CAData: admin.CA, CertData: admin.Cert, KeyData: admin.Key},
+		Host:   "https://" + loopback,
+		CAData: admin.CA, CertData: admin.Cert, KeyData: admin.Key,
 	}
 	t.route(config)
 	return config, nil

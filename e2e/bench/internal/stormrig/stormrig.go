@@ -13,7 +13,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -59,7 +58,7 @@ func (r *Rig) Reset(ctx context.Context) error {
 	if err := r.Remove(ctx, "namespace", r.Namespace); err != nil {
 		return err
 	}
-	return r.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.Namespace}})
+	return r.Create(ctx, &corev1.Namespace{Name: r.Namespace})
 }
 
 // Kubectl runs kubectl in the namespace, and returns its output.

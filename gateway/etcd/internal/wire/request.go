@@ -151,11 +151,11 @@ func (r *Request) parseOtherOps(method string, message []byte) {
 	case "/v3electionpb.Election/Leader", "/v3electionpb.Election/Observe":
 		r.add(Op{Kind: Range, Span: PrefixSpan(string(bytesField(message, nameField)) + "/")})
 	case "/v3lockpb.Lock/Unlock":
-		r.add(Op{Kind: DeleteRange, Span: Span{Key: bytesField(message, keyField)}})
+		r.add(Op{Kind: DeleteRange, Key: bytesField(message, keyField)})
 	case "/v3electionpb.Election/Proclaim":
-		r.add(Op{Kind: Put, Span: Span{Key: bytesField(bytesField(message, leaderField), leaderKeyField)}})
+		r.add(Op{Kind: Put, Key: bytesField(bytesField(message, leaderField), leaderKeyField)})
 	case "/v3electionpb.Election/Resign":
-		r.add(Op{Kind: DeleteRange, Span: Span{Key: bytesField(bytesField(message, leaderField), leaderKeyField)}})
+		r.add(Op{Kind: DeleteRange, Key: bytesField(bytesField(message, leaderField), leaderKeyField)})
 	default:
 		if changesAuth(method) {
 			r.add(Op{Kind: AuthChange})

@@ -27,8 +27,8 @@ var (
 
 func empty() Observed {
 	return Observed{Now: now, Certificates: map[string]Certificate{}, Cluster: &v1alpha1.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "db"},
-		Spec:       v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{Version: "v3.6.8", Members: 3}},
+		Namespace: "apps", Name: "db",
+		Spec: v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{Version: "v3.6.8", Members: 3}},
 	}}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -63,9 +62,7 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 		return corev1.PodTemplateSpec{}, problem{Reason: v1alpha1.InvalidPlacementReason, Message: "spec.managed.placement." + err.Error()}
 	}
 	t := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{
-			Labels: Labels(ec), Annotations: map[string]string{tenantplan.VersionAnnotation: ec.Spec.Managed.Version},
-		},
+		Labels: Labels(ec), Annotations: map[string]string{tenantplan.VersionAnnotation: ec.Spec.Managed.Version},
 		Spec: corev1.PodSpec{
 			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			SecurityContext: podspec.Security(c.OmitUserIDs), ImagePullSecrets: pullSecretRefs(ec, c),
@@ -112,9 +109,9 @@ func container(ec *v1alpha1.EtcdCluster, image string, flags []string) corev1.Co
 
 func probe(path string, periodSeconds, failures int32) *corev1.Probe {
 	return &corev1.Probe{
-		ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{
+		HTTPGet: &corev1.HTTPGetAction{
 			Path: path, Port: intstr.FromInt32(etcdnames.MetricsPort), Scheme: corev1.URISchemeHTTP,
-		}},
+		},
 		PeriodSeconds: periodSeconds, TimeoutSeconds: 10, FailureThreshold: failures, SuccessThreshold: 1,
 	}
 }

@@ -23,7 +23,7 @@ func TestSecretsArePublished(t *testing.T) {
 	}
 	c, err := client.New(testenv.Start(t, testenv.Options{}).Config, client.Options{})
 	must(err)
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "cp", UID: "1"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "default", Name: "cp", UID: "1"}
 	tc.OwnerReferences = []metav1.OwnerReference{{APIVersion: groupVersion.String(), Kind: "Cluster", Name: "shop"}}
 	publish := func(bundle string) error {
 		return PublishSecrets(t.Context(), metacluster.Client{Client: c, Direct: c}, tc,
@@ -31,7 +31,7 @@ func TestSecretsArePublished(t *testing.T) {
 			&corev1.Secret{Data: map[string][]byte{kubeconfigKey: []byte("kubeconfig with " + bundle)}})
 	}
 
-	foreign := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "shop-ca"}}
+	foreign := &corev1.Secret{Namespace: "default", Name: "shop-ca"}
 	must(c.Create(t.Context(), foreign))
 	if err := publish("old"); err == nil || !strings.Contains(err.Error(), "is not this tenant's") {
 		t.Errorf("publishing over a foreign Secret returned %v", err)

@@ -10,7 +10,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -118,7 +117,7 @@ func (r Client) removeDedicatedEtcd(ctx context.Context, resource v1alpha1.Dedic
 	names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
 	cluster, clusterErr := related.EtcdCluster(ctx, r.Direct, r.Tenant, resource)
 	migration, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, r.Direct, r.key(resource.ClusterName(r.Tenant.Name)))
-	stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}}
+	stored := &corev1.ConfigMap{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}
 	if err = errors.Join(err, clusterErr, agentrun.Delete(ctx, r.Client, stored)); err != nil {
 		return err
 	}

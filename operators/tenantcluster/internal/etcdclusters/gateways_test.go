@@ -12,8 +12,8 @@ import (
 func TestGatewayUseIsFoundBehindAnInjectedProxy(t *testing.T) {
 	pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{
 		{Name: "proxy"}, {Name: plan.APIServer, Args: []string{"--etcd-servers=https://gateway"}},
-	}}}
-	pod.Labels = map[string]string{v1alpha1.ComponentLabel: plan.APIServer}
+	}},
+		Labels: map[string]string{v1alpha1.ComponentLabel: plan.APIServer}}
 	if seen := etcdGatewayUse("https://gateway", corev1.PodSpec{}, []corev1.Pod{pod}); len(seen.Pods) != 1 {
 		t.Errorf("the pod does not count as using the gateway: %+v", seen)
 	}

@@ -37,7 +37,7 @@ func TestIdleFindingEndsWhenTheTenantWakesForAnyReason(t *testing.T) {
 }
 
 func TestOnlyLiveAPIServersHaveToBeReady(t *testing.T) {
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "shop"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "fleet", Name: "shop"}
 	tc.Status.Namespace = "fleet-shop"
 	labels := map[string]string{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: tc.Namespace, v1alpha1.ComponentLabel: plan.APIServer}
 	meta := func(name string) metav1.ObjectMeta {
@@ -50,7 +50,7 @@ func TestOnlyLiveAPIServersHaveToBeReady(t *testing.T) {
 	data := map[string][]byte{"tls.crt": ca.Cert, "tls.key": ca.Key, "ca.crt": ca.Cert}
 	for phase, blocks := range map[corev1.PodPhase]bool{corev1.PodFailed: false, corev1.PodSucceeded: false, corev1.PodRunning: true} {
 		r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(
-			&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: tc.Status.Namespace, Labels: labels}},
+			&corev1.Namespace{Name: tc.Status.Namespace, Labels: labels},
 			&corev1.Secret{ObjectMeta: meta(plan.CA), Data: data}, &corev1.Secret{ObjectMeta: meta(plan.APIServer), Data: data},
 			&corev1.Pod{ObjectMeta: meta("serving")}, &corev1.Pod{ObjectMeta: meta("unready"), Status: corev1.PodStatus{Phase: phase}},
 		).Build()}

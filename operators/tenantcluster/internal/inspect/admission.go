@@ -99,7 +99,7 @@ func (t Tenant) leasesBlocked(ctx context.Context) string {
 	defer cancel()
 	switch {
 	case apierrors.IsNotFound(err):
-		_, err = leases.Create(limited, &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{DryRun: dryRun})
+		_, err = leases.Create(limited, &coordinationv1.Lease{Name: name}, metav1.CreateOptions{DryRun: dryRun})
 	case err == nil:
 		_, err = leases.Update(limited, lease, metav1.UpdateOptions{DryRun: dryRun})
 	}

@@ -84,14 +84,14 @@ func testWebhooks(t *testing.T, tenant Tenant, address string) {
 		{"leases", "Ignore", 10, `|writing a Lease takes over 4s, and passes the admission webhook "leases.example.org"`},
 	} {
 		_, err := hooks.Create(t.Context(), &admissionregistrationv1.ValidatingWebhookConfiguration{
-			ObjectMeta: metav1.ObjectMeta{Name: "silent"},
+			Name: "silent",
 			Webhooks: []admissionregistrationv1.ValidatingWebhook{{
 				Name: test.resource + ".example.org", ClientConfig: admissionregistrationv1.WebhookClientConfig{URL: &address},
 				FailurePolicy: &test.policy, TimeoutSeconds: &test.timeout, AdmissionReviewVersions: []string{"v1"},
 				SideEffects: new(admissionregistrationv1.SideEffectClassNone),
 				Rules: []admissionregistrationv1.RuleWithOperations{{
 					Operations: []admissionregistrationv1.OperationType{"*"},
-					Rule:       admissionregistrationv1.Rule{APIGroups: []string{"*"}, APIVersions: []string{"*"}, Resources: []string{test.resource}},
+					APIGroups:  []string{"*"}, APIVersions: []string{"*"}, Resources: []string{test.resource},
 				}},
 			}},
 		}, metav1.CreateOptions{})
@@ -127,7 +127,7 @@ func testOwnBindings(t *testing.T, tenant Tenant) {
 	await(t, tenant, "a repair without effect", func(f finding.Inspection) bool { return slices.Equal(f.Denied, []string{"logs"}) })
 	tenant.RepairOwn = func(ctx context.Context) error {
 		_, err := tenant.API.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{
-			ObjectMeta: metav1.ObjectMeta{Name: "api"}, Subjects: []rbacv1.Subject{{Kind: "User", Name: "api"}},
+			Name: "api", Subjects: []rbacv1.Subject{{Kind: "User", Name: "api"}},
 			RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "system:kubelet-api-admin"},
 		}, metav1.CreateOptions{})
 		return err
@@ -150,7 +150,7 @@ func testDefaultBindings(t *testing.T, tenant Tenant) {
 			}
 			want = append(want, name)
 			_, err := tenant.API.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Create(t.Context(),
-				&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+				&corev1.ServiceAccount{Name: name}, metav1.CreateOptions{})
 			must(t, err)
 		}
 	}

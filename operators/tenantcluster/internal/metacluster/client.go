@@ -97,7 +97,7 @@ func (c Client) Annotate(ctx context.Context, object client.Object, key, value s
 
 // RequestSnapshot asks an EtcdBackup for a snapshot, if it exists.
 func (c Client) RequestSnapshot(ctx context.Context, namespace, name, request string) error {
-	backup := &v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	backup := &v1alpha1.EtcdBackup{Namespace: namespace, Name: name}
 	if err := c.Annotate(ctx, backup, fluxmeta.ReconcileRequestAnnotation, request); err != nil {
 		return fmt.Errorf("requesting a snapshot from EtcdBackup %s: %w", name, err)
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -86,7 +85,7 @@ var podSettingsOf = map[string]podSettings{
 // emptyTemplate has what the pods of all components share.
 func (in Input) emptyTemplate(name string) corev1.PodTemplateSpec {
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: tenant.ComponentLabels(in.Tenant, name), Annotations: map[string]string{}},
+		Labels: tenant.ComponentLabels(in.Tenant, name), Annotations: map[string]string{},
 		Spec: corev1.PodSpec{
 			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			SecurityContext: podspec.Security(in.Config.OmitUserIDs), ImagePullSecrets: in.pullSecretRefs(),
@@ -194,9 +193,9 @@ var inPlace = []corev1.ContainerResizePolicy{
 // httpGet returns an HTTP probe that runs every period seconds, and fails after failAfter seconds of errors.
 func (p probes) httpGet(path string, period, failAfter int32) *corev1.Probe {
 	return &corev1.Probe{
-		ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{
+		HTTPGet: &corev1.HTTPGetAction{
 			Path: path, Port: intstr.FromInt32(p.port), Scheme: p.scheme,
-		}},
+		},
 		PeriodSeconds: period, TimeoutSeconds: min(5, max(1, failAfter/2)),
 		FailureThreshold: max(failAfter/period, 1), SuccessThreshold: 1,
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/gatewayrules"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
@@ -126,10 +125,10 @@ func apiGatewayVolume() corev1.Volume {
 	rules := &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
 		{DownwardAPI: &corev1.DownwardAPIProjection{Items: []corev1.DownwardAPIVolumeFile{annotation}}},
 		{ConfigMap: &corev1.ConfigMapProjection{
-			LocalObjectReference: corev1.LocalObjectReference{Name: gatewayrules.ConfigMap}, Optional: new(true),
+			Name: gatewayrules.ConfigMap, Optional: new(true),
 		}},
 	}}
-	return corev1.Volume{Name: gatewayrules.ConfigMap, VolumeSource: corev1.VolumeSource{Projected: rules}}
+	return corev1.Volume{Name: gatewayrules.ConfigMap, Projected: rules}
 }
 
 // sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template.
@@ -247,7 +246,7 @@ type KMSPlugins struct {
 func Plugins(
 	t *v1alpha1.TenantCluster, pullSecrets []types.NamespacedName, sources map[string]config.FileData, names []string,
 ) KMSPlugins {
-	in := Input{State: controlplane.State{Tenant: t.DeepCopy()}, Files: config.ConfigurationState{Sources: sources}}
+	in := Input{Tenant: t.DeepCopy(), Files: config.ConfigurationState{Sources: sources}}
 	in.Tenant.Spec.ExtraComponents = slices.DeleteFunc(in.Tenant.Spec.ExtraComponents, func(spec v1alpha1.ExtraComponent) bool {
 		return !slices.Contains(names, spec.Name)
 	})

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -42,7 +41,7 @@ func TestBackupThatTheSpecReliesOn(t *testing.T) {
 	const condition = v1alpha1.BackupConfiguredCondition
 	f := newFixture(t, v1alpha1.TenantClusterSpec{DeletionPolicy: v1alpha1.DeletionPolicyBackupAndDelete, Encryption: &v1alpha1.Encryption{}})
 	f.expect(1, condition, "False BackupMissing")
-	backup := &v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: "nightly"}}
+	backup := &v1alpha1.EtcdBackup{Namespace: key.Namespace, Name: "nightly"}
 	backup.Spec.ClusterRef.Name, backup.Spec.Suspend = key.Name, true
 	f.must(f.Client.Create(t.Context(), backup))
 	f.expect(1, condition, "False BackupSuspended")

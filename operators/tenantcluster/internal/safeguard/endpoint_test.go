@@ -77,7 +77,7 @@ func newExposedTenant(t *testing.T) *exposedTenant {
 	impersonating.Impersonate.UserName = "system:serviceaccount:kube-system:node-controller"
 	e.nodeController, err = client.New(impersonating, client.Options{})
 	e.must(err, e.admin.Create(t.Context(), &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "admins"}, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
+		Name: "admins", RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects: []rbacv1.Subject{{Kind: "Group", Name: tenantaccess.Admin.Groups[0]}},
 	}), e.admin.Create(t.Context(), node("connected")), e.admin.Create(t.Context(), node("cut-off")))
 
@@ -92,7 +92,7 @@ func newExposedTenant(t *testing.T) *exposedTenant {
 	return e
 }
 
-func node(name string) *corev1.Node { return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}} }
+func node(name string) *corev1.Node { return &corev1.Node{Name: name} }
 
 func (e *exposedTenant) heartbeat(name string) {
 	status := fmt.Appendf(nil, `{"status":{"conditions":[{"type":"Ready","status":"True","lastHeartbeatTime":%q}]}}`, time.Now().Format(time.RFC3339))

@@ -37,7 +37,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, spec v1alpha1.TenantClusterSpec, objects ...client.Object) *fixture {
 	f := &fixture{T: t, clock: clocktesting.NewFakePassiveClock(time.Now()), routes: map[string]string{}}
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Spec: spec}
+	tc := &v1alpha1.TenantCluster{Namespace: key.Namespace, Name: key.Name, Spec: spec}
 	tc.Status.Namespace, tc.Status.Initialization.ControlPlaneInitialized = home, true
 	tc.Status.Conditions = []metav1.Condition{tenant.ConditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "")}
 	scheme := runtime.NewScheme()

@@ -328,6 +328,6 @@ func (v *Vault) encodeBundle(identity *v1alpha1.TenantIdentity) ([]byte, error) 
 
 // DiscardRestored deletes what an EtcdRestore has handed over.
 func DiscardRestored(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) error {
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: v1alpha1.RestoredCredentialsSecret(tc.Name)}}
+	s := &corev1.Secret{Namespace: tc.Namespace, Name: v1alpha1.RestoredCredentialsSecret(tc.Name)}
 	return client.IgnoreNotFound(c.Delete(ctx, s))
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -14,7 +13,7 @@ import (
 )
 
 func TestEditedKubeconfigIsReissued(t *testing.T) {
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo"}}
+	tc := &v1alpha1.TenantCluster{Namespace: "fleet", Name: "demo"}
 	tc.Spec.ControlPlaneEndpoint = &v1alpha1.Endpoint{Host: "demo.example.org", Port: 6443}
 	tc.Spec.Network.ServiceCIDRs = []v1alpha1.CIDR{"10.96.0.0/16"}
 	ca, err := pki.NewAuthority("demo", time.Now(), time.Hour)

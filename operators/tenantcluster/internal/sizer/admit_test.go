@@ -38,7 +38,7 @@ func TestSizerWithAdmission(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}}
+	node := &corev1.Node{Name: "node"}
 	node.Status.Allocatable = corev1.ResourceList{"cpu": resource.MustParse("4"), "memory": resource.MustParse("8Gi")}
 	if err := c.Create(t.Context(), node); err != nil {
 		t.Fatal(err)
@@ -125,8 +125,8 @@ func autoKeepsTheInstalledMode(f *sizerFixture, config *rest.Config) {
 	template := f.statefulSet().Spec
 	template.Template.Spec.Containers[0].Args = []string{"--sizing-policy=false"}
 	f.must(f.c.Create(f.Context(), &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "master-operator"},
-		Spec:       appsv1.DeploymentSpec{Replicas: new(int32(0)), Selector: template.Selector, Template: template.Template},
+		Namespace: "default", Name: "master-operator",
+		Spec: appsv1.DeploymentSpec{Replicas: new(int32(0)), Selector: template.Selector, Template: template.Template},
 	}))
 	mustUsePolicy("v1.36.3", "auto", false)
 	mustUsePolicy("v1.36.3", "enabled", true)
@@ -257,7 +257,7 @@ func memberThatHoldsADeletedClaimIsKept(f *sizerFixture) {
 	pod := f.start()
 	f.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-etcd-0, finalizers: [example.org/test]},
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: "data-etcd-0"}}
+	claim := &corev1.PersistentVolumeClaim{Namespace: pod.Namespace, Name: "data-etcd-0"}
 	f.must(f.c.Delete(f.Context(), claim))
 	f.crashLoop()
 	f.decide("200Mi", "768Mi")
@@ -304,7 +304,7 @@ spec: {volumeName: local, accessModes: [ReadWriteOnce], resources: {requests: {s
 	f.reconcile()
 	f.awaitNewPodsGet("768Mi")
 	f.mustKeep(pod)
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}}
+	node := &corev1.Node{Name: "node"}
 	f.must(f.c.Patch(f.Context(), node, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"taints":null}}`))))
 	f.reconcileUntil("the pod is deleted", func() bool { return f.pod().DeletionTimestamp != nil })
 }

@@ -54,7 +54,7 @@ func newSizerFixture(t *testing.T, c client.Client, name string) *sizerFixture {
 	f.sizer = &Sizer{Client: c, Clock: f.clock}
 	f.applyIn("default", `{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: `+name+`}, spec: {version: v1.36.3}}`)
 	f.must(c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, f.tc))
-	f.must(c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: plan.Namespace(f.tc), Labels: plan.Labels(f.tc)}}))
+	f.must(c.Create(t.Context(), &corev1.Namespace{Name: plan.Namespace(f.tc), Labels: plan.Labels(f.tc)}))
 	return f
 }
 
@@ -101,7 +101,7 @@ func (f *sizerFixture) statefulSet() *appsv1.StatefulSet {
 	labels := plan.Labels(f.tc)
 	labels[v1alpha1.ComponentLabel] = plan.Etcd
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: plan.Namespace(f.tc), Name: plan.Etcd, UID: "etcd", Labels: labels},
+		Namespace: plan.Namespace(f.tc), Name: plan.Etcd, UID: "etcd", Labels: labels,
 		Spec: appsv1.StatefulSetSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{

@@ -42,7 +42,7 @@ func TestPodsThatServeAreReplacedOneAtATime(t *testing.T) {
 }
 
 func podIn(name, state string) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	pod := &corev1.Pod{Name: name}
 	if state == "" || state == "doubtful" || state == "ending" {
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 	}

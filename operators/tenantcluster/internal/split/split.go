@@ -126,7 +126,7 @@ func (r *Result) addRecords(t *v1alpha1.TenantCluster, removing []v1alpha1.Dedic
 				"EtcdCluster has more than %d characters; remove them from spec.etcd.dedicated", resource, name, maxEtcdClusterName))
 		}
 		r.Added = append(r.Added, v1alpha1.DedicatedEtcdStatus{
-			Name: resource.Component(), DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: resource},
+			Name: resource.Component(), Resource: resource,
 		})
 	}
 	return tenant.Fault{}
@@ -143,7 +143,7 @@ func (in Input) Migration(resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMig
 	name, source := resource.ClusterName(t.Name), cmp.Or(in.Main.ServedBy(), t.Name)
 	owners := []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: t.Name, UID: t.UID}}
 	return &v1alpha1.EtcdMigration{
-		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: name, Labels: tenant.Labels(t), OwnerReferences: owners},
+		Namespace: t.Namespace, Name: name, Labels: tenant.Labels(t), OwnerReferences: owners,
 		Spec: v1alpha1.EtcdMigrationSpec{
 			Source: v1alpha1.EtcdClusterRef{Name: source}, Target: v1alpha1.EtcdClusterRef{Name: name},
 			Mode: v1alpha1.MigrationHot, Resource: string(resource), Soak: t.Spec.Etcd.SplitSoak,

@@ -116,7 +116,7 @@ func (c Client) createCanarySecret(ctx context.Context) {
 	defer cancel()
 	if root, err := c.dial(bootstrapIdentity); err == nil {
 		defer root.Close()
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}
+		secret := &corev1.Secret{Name: canaryName}
 		_, _ = root.CoreV1().Secrets(system).Create(ctx, secret, metav1.CreateOptions{FieldManager: metacluster.Owner})
 	}
 }
@@ -126,7 +126,7 @@ func canary(ctx context.Context, api *connection, now time.Time) error {
 	configMaps := api.CoreV1().ConfigMaps(system)
 	have, err := configMaps.Get(ctx, canaryName, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		have, err = configMaps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}, metav1.CreateOptions{})
+		have, err = configMaps.Create(ctx, &corev1.ConfigMap{Name: canaryName}, metav1.CreateOptions{})
 		if err != nil {
 			return fmt.Errorf("%w: %w", errCanaryWrite, err)
 		}

@@ -35,7 +35,7 @@ const (
 // bootstrap creates or updates the RBAC of the admin user, of the API servers' access to kubelets, and of the operator.
 func bootstrap(ctx context.Context, root *connection) error {
 	roles, update := root.RbacV1(), metav1.UpdateOptions{FieldManager: metacluster.Owner}
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: operatorRole}, Rules: operatorRules}
+	role := &rbacv1.ClusterRole{Name: operatorRole, Rules: operatorRules}
 	_, err := roles.ClusterRoles().Create(ctx, role, metav1.CreateOptions{FieldManager: metacluster.Owner})
 	if apierrors.IsAlreadyExists(err) {
 		_, err = roles.ClusterRoles().Update(ctx, role, update)
@@ -72,9 +72,9 @@ func writeBinding(ctx context.Context, root *connection, binding *rbacv1.Cluster
 
 func binding(name, role, subjectKind, subject string) *rbacv1.ClusterRoleBinding {
 	return &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
-		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: subjectKind, Name: subject}},
+		Name:     name,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: subjectKind, Name: subject}},
 	}
 }
 

@@ -58,7 +58,7 @@ func await(t *testing.T, what string, done func(context.Context) bool) {
 }
 
 func writesNothing(t *testing.T, root, prober *kubernetes.Clientset) {
-	try := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "try-"}}
+	try := &corev1.ConfigMap{GenerateName: "try-"}
 	maps := prober.CoreV1().ConfigMaps(v1alpha1.ProbesNamespace)
 	await(t, "the policy", func(ctx context.Context) bool { // policies are taken up a moment after they were written
 		_, err := maps.Create(ctx, try, metav1.CreateOptions{})
@@ -84,7 +84,7 @@ func seesNothingElse(t *testing.T, prober *kubernetes.Clientset) {
 	core, all := prober.CoreV1(), metav1.ListOptions{}
 	for what, try := range map[string]func() error{
 		"create elsewhere": func() error {
-			_, err := core.ConfigMaps("default").Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "x"}}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+			_, err := core.ConfigMaps("default").Create(t.Context(), &corev1.ConfigMap{Name: "x"}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 			return err
 		},
 		"list elsewhere": func() error { _, err := core.ConfigMaps("default").List(t.Context(), all); return err },

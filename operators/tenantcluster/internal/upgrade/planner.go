@@ -190,11 +190,10 @@ type Decision struct {
 // Decide returns the next step. r has the running operations, and pending the components whose workloads will change.
 func (in Planner) Decide(r disruption.Running, pending map[string]bool) Decision {
 	pods := in.wantedCheckPods()
-	m := upgrader{Planner: in, running: r, pending: pending, Decision: Decision{
+	m := upgrader{Planner: in, running: r, pending: pending,
 		Status: in.Tenant.Status.Upgrade.DeepCopy(), check: in.dryRunResult(r),
 		outdated:  append(in.Outdated(), OutdatedAddons(in.Tenant)...),
-		CheckPods: in.missingCheckPods(pods), Unwanted: in.obsoleteCheckPods(pods),
-	}}
+		CheckPods: in.missingCheckPods(pods), Unwanted: in.obsoleteCheckPods(pods)}
 	if in.upgradable() && in.Tenant.DeletionTimestamp.IsZero() {
 		m.advance()
 	}

@@ -2,7 +2,6 @@ package placement
 
 import (
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodepack"
@@ -49,7 +48,7 @@ func (g *nodeGroup) scalers() (all []v1alpha1.ClusterScaler) {
 		}
 		tenant := p.component.Tenant
 		if len(all) == 0 || all[len(all)-1].Name != tenant {
-			all = append(all, v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: tenant}})
+			all = append(all, v1alpha1.ClusterScaler{Namespace: namespace, Name: tenant})
 		}
 		status := &all[len(all)-1].Status
 		status.Components = append(status.Components, v1alpha1.ScaledComponent{

@@ -34,7 +34,7 @@ func newNodeGroup(c *cluster, config *Config) *nodeGroup {
 	minutes := func(n time.Duration) *metav1.Duration { return &metav1.Duration{Duration: n * time.Minute} }
 	allocatable := c.nodeObject("").Status.Allocatable
 	object := &v1alpha1.NodeGroup{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "nodes", UID: "nodes"},
+		Namespace: namespace, Name: "nodes", UID: "nodes",
 		Spec: v1alpha1.NodeGroupSpec{
 			Selector: metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelArchStable: architecture}},
 			Template: v1alpha1.NodeGroupTemplate{CPU: *allocatable.Cpu(), Memory: *allocatable.Memory(), Architecture: architecture},

@@ -32,7 +32,7 @@ func (c *cluster) snapshot() nodeplan.Snapshot {
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, n.object)
 		s.CSINodes = append(s.CSINodes, &storagev1.CSINode{
-			ObjectMeta: metav1.ObjectMeta{Name: n.object.Name}, Spec: storagev1.CSINodeSpec{Drivers: drivers},
+			Name: n.object.Name, Spec: storagev1.CSINodeSpec{Drivers: drivers},
 		})
 	}
 	for _, p := range c.pods {
@@ -61,11 +61,9 @@ func (c *cluster) nodeObject(name string) *corev1.Node {
 	allocatable := corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(c.capacity[Pods], resource.DecimalSI)}
 	setQuantities(allocatable, &c.capacity)
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(c.now),
-			Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelArchStable: architecture},
-		},
-		Spec: corev1.NodeSpec{ProviderID: name},
+		Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(c.now),
+		Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelArchStable: architecture},
+		Spec:   corev1.NodeSpec{ProviderID: name},
 		Status: corev1.NodeStatus{
 			Allocatable: allocatable, Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
 		},
@@ -74,11 +72,10 @@ func (c *cluster) nodeObject(name string) *corev1.Node {
 
 func podObject(c *Component, ordinal int) *corev1.Pod {
 	name := fmt.Sprintf("%s-%d", c.Name, ordinal)
-	object := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+	object := &corev1.Pod{
 		Namespace: c.Tenant, Name: name, UID: types.UID(c.Tenant + "/" + name),
 		Labels:          map[string]string{v1alpha1.FleetLabel: namespace, v1alpha1.TenantLabel: c.Tenant, v1alpha1.ComponentLabel: c.Name},
-		OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: c.Name, Controller: new(true)}},
-	}}
+		OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: c.Name, Controller: new(true)}}}
 	object.Spec.Containers = []corev1.Container{{Name: c.Name, Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{}}}}
 	if c.Replicas > 1 {
 		object.Spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{ // as with nodeSpread: Required
@@ -92,20 +89,19 @@ func podObject(c *Component, ordinal int) *corev1.Pod {
 
 // addEtcdObjects makes pods the members of an available EtcdCluster, with volumes that any node can attach.
 func (c *cluster) addEtcdObjects(tenant string, members []*pod) {
-	etcd := &v1alpha1.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: tenant}}
+	etcd := &v1alpha1.EtcdCluster{Namespace: namespace, Name: tenant}
 	etcd.Status.Namespace, etcd.Status.DesiredMembers = tenant, int32(len(members))
 	etcd.Status.Conditions = []metav1.Condition{{Type: v1alpha1.AvailableCondition, Status: metav1.ConditionTrue}}
 	c.static.EtcdClusters = append(c.static.EtcdClusters, etcd)
 	for _, member := range members {
-		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: tenant, Name: "data-" + member.object.Name}}
-		volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: tenant + "-" + claim.Name}}
+		claim := &corev1.PersistentVolumeClaim{Namespace: tenant, Name: "data-" + member.object.Name}
+		volume := &corev1.PersistentVolume{Name: tenant + "-" + claim.Name}
 		volume.Spec.CSI = &corev1.CSIPersistentVolumeSource{Driver: csiDriver, VolumeHandle: volume.Name}
 		volume.Spec.ClaimRef = &corev1.ObjectReference{Namespace: tenant, Name: claim.Name}
 		volume.Status.Phase, claim.Spec.VolumeName = corev1.VolumeBound, volume.Name
 		c.static.Claims, c.static.Volumes = append(c.static.Claims, claim), append(c.static.Volumes, volume)
 		member.object.OwnerReferences[0].Kind = "StatefulSet"
-		member.object.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name},
-		}}}
+		member.object.Spec.Volumes = []corev1.Volume{{Name: "data",
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name}}}
 	}
 }
