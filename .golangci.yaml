@@ -142,6 +142,13 @@ linters:
       - path: ^operators/tenantcluster/plan/aliases\.go$|/deprecated\.go$
         linters: [revive]
         text: ^exported
+      # The backup format has X25519 keys, for which age now recommends post-quantum ones.
+      - linters: [staticcheck]
+        text: SA1019.*age\.\w+X25519
+      # The replacement, http.Transport, dials once for each waiting request: thousands of watches would flood a restarted etcd.
+      - path: ^gateway/etcd/internal/backend/
+        linters: [staticcheck]
+        text: SA1019.*x/net/http2\.
       # Tests need no doc comments.
       - path: _test\.go$
         linters: [revive]

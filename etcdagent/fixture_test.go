@@ -208,6 +208,7 @@ func TestRefusals(t *testing.T) {
 		"other name":          {agentapi.ReasonForeign, "fleet/a", func(f *fixture) { f.request.Cluster = "fleet/b" }},
 		"wrong key":           {agentapi.ReasonWrongKey, "another key", func(f *fixture) { f.useKey(newKey(f.t)) }},
 		"not a key":           {agentapi.ReasonWrongKey, "line 2", func(f *fixture) { f.useKey("\npassword") }},
+		"post-quantum key":    {agentapi.ReasonWrongKey, "-pq=false", func(f *fixture) { f.useKey(postQuantumKey(f.t)) }},
 		"empty key":           {agentapi.ReasonMissingKey, "age-keygen", func(f *fixture) { f.useKey("") }},
 		"no key":              {agentapi.ReasonMissingKey, "encrypted", func(f *fixture) { f.options.Storage.KeyFile = "" }},
 		"other prefix":        {agentapi.ReasonNoBackup, "other", func(f *fixture) { f.options.Storage.Prefix = "other" }},

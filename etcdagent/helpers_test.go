@@ -44,6 +44,12 @@ func writeFile(t *testing.T, path, text string) string {
 	return path
 }
 
+func postQuantumKey(t *testing.T) string {
+	key, err := age.GenerateHybridIdentity()
+	must(t, err)
+	return key.String()
+}
+
 func newKey(t *testing.T) string {
 	key, err := age.GenerateX25519Identity()
 	must(t, err)

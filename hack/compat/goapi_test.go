@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"bytes"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -11,7 +10,6 @@ import (
 	"testing"
 
 	"golang.org/x/exp/apidiff"
-	"golang.org/x/tools/go/gcexportdata"
 	"golang.org/x/tools/go/packages"
 )
 
@@ -33,25 +31,17 @@ func publicPackages(t *testing.T) (public []*types.Package) {
 	return public
 }
 
-func exportData(t *testing.T, all []*types.Package) []byte {
-	t.Helper()
-	var out bytes.Buffer
-	must(t, gcexportdata.WriteBundle(&out, nil, all)) // without a FileSet there are no file paths in it
-	return out.Bytes()
-}
-
 func recordGoAPI(t *testing.T, r release) {
-	r.write(t, "go.bundle.gz", exportData(t, publicPackages(t)))
+	r.write(t, "go-api.gz", exportData(t, publicPackages(t)))
 }
 
 func compareGoAPI(t *testing.T, r release) []string {
-	return apiBreaks(t, r.read(t, "go.bundle.gz"), publicPackages(t))
+	return apiBreaks(t, r.read(t, "go-api.gz"), publicPackages(t))
 }
 
-func apiBreaks(t *testing.T, bundle []byte, current []*types.Package) (findings []string) {
+func apiBreaks(t *testing.T, exported []byte, current []*types.Package) (findings []string) {
 	t.Helper()
-	released, err := gcexportdata.ReadBundle(bytes.NewReader(bundle), token.NewFileSet(), map[string]*types.Package{})
-	must(t, err)
+	released := importData(t, exported)
 	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: released}, &apidiff.Module{Path: module, Packages: current})
 	for _, change := range report.Changes {
 		if !change.Compatible && !onlyMoved(change.Message, released, current) {
@@ -72,8 +62,8 @@ func typeCheck(t *testing.T, path, source string) []*types.Package {
 }
 
 func TestGoAPIBreaksAreReported(t *testing.T) {
-	const released = "package p; type T struct{ A int }; type I interface{ M() }; func F(int) {}; const C = 1"
-	bundle := exportData(t, typeCheck(t, module+"/p", released))
+	const released = "package p; type T struct{ A int }; type I interface{ M() }; func F(int) {}; const C = 1; type A = T; var V int; func G[E any](E) {}"
+	exported := exportData(t, typeCheck(t, module+"/p", released))
 	for _, tc := range []struct{ old, with, want string }{
 		{"A int", "A, B int", ""},
 		{"A int", "B int", "T.A: removed"},
@@ -81,8 +71,11 @@ func TestGoAPIBreaksAreReported(t *testing.T) {
 		{"M()", "M(); N()", "I.N: added"},
 		{"F(int)", "F(int, ...int)", "F: changed"},
 		{"C = 1", "C = 2", "C: value changed"},
+		{"A = T", "A = I", "A: changed"},
+		{"var V int", "var V uint", "V: changed"},
+		{"[E any](E)", "[E any]([]E)", "G: changed"},
 	} {
-		mustReport(t, apiBreaks(t, bundle, typeCheck(t, module+"/p", string(replaced(t, []byte(released), tc.old, tc.with)))), tc.want)
+		mustReport(t, apiBreaks(t, exported, typeCheck(t, module+"/p", string(replaced(t, []byte(released), tc.old, tc.with)))), tc.want)
 	}
-	mustReport(t, apiBreaks(t, bundle, nil), "/p: removed")
+	mustReport(t, apiBreaks(t, exported, nil), "/p: removed")
 }

@@ -18,6 +18,9 @@ import (
 // DigestBytes is the length of a Position's digest. Format 1 has all 32 bytes.
 const DigestBytes = 8
 
+// keygenHint names a flag because age-keygen creates a post-quantum key by default, which the format does not support.
+const keygenHint = "create one with metapilot etcd keygen or age-keygen -pq=false"
+
 // Keys are the age keys of a backup. With the zero value, objects are written unencrypted.
 type Keys struct {
 	recipient  *age.X25519Recipient
@@ -45,14 +48,14 @@ func LoadKeys(path string) (keys Keys, err error) {
 		if identity, identityErr := age.ParseX25519Identity(line); identityErr == nil {
 			recipient, keys.identities = identity.Recipient(), append(keys.identities, identity)
 		} else if err != nil { // Its message could quote a part of the key.
-			return Keys{}, agentapi.Refuse(agentapi.ReasonWrongKey, "line %d of the key file is neither an age identity "+
-				"(AGE-SECRET-KEY-1...) nor a recipient (age1...); create one with age-keygen", i+1)
+			return Keys{}, agentapi.Refuse(agentapi.ReasonWrongKey, "line %d of the key file is neither an X25519 age identity "+
+				"(AGE-SECRET-KEY-1...) nor a recipient (age1...); "+keygenHint, i+1)
 		}
 		keys.recipient = cmp.Or(keys.recipient, recipient)
 		keys.ids = append(keys.ids, agentapi.KeyID(recipient.String()))
 	}
 	if !keys.CanEncrypt() {
-		return Keys{}, agentapi.Refuse(agentapi.ReasonMissingKey, "the key file has no age identity; create one with age-keygen")
+		return Keys{}, agentapi.Refuse(agentapi.ReasonMissingKey, "the key file has no age identity; "+keygenHint)
 	}
 	return keys, nil
 }

@@ -1,6 +1,7 @@
 package helm
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -33,7 +34,8 @@ func (in *Installation) execute(installed *chart.Chart, values common.Values) ([
 		in.calledLookup = in.calledLookup || out.calledLookup
 		return slices.Clone(out.objects), nil
 	}
-	files, err := engine.Engine{CustomTemplateFuncs: build.Merged(deterministicFuncs, map[string]any{"lookup": in.lookup})}.Render(installed, values)
+	renderer := engine.Engine{CustomTemplateFuncs: build.Merged(deterministicFuncs, map[string]any{"lookup": in.lookup})}
+	files, err := renderer.RenderWithContext(context.Background(), installed, values) // Only lookups in a cluster use the context.
 	if err != nil {
 		return nil, err
 	}

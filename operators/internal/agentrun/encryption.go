@@ -42,7 +42,8 @@ func (in *Inputs) readEncryptionSecret(ctx context.Context, r client.Reader, key
 	recipients := recipientIDs(public)
 	switch {
 	case len(recipients) == 0:
-		in.reject(agentpod.SecretInvalidReason, "the key %q of Secret %s must have one age public key (age1...) on each line", recipientKey, key)
+		in.reject(agentpod.SecretInvalidReason, "the key %q of Secret %s must have one age public key (age1...) on each line; "+
+			"post-quantum keys (age1pq1...) are not supported, so create it with metapilot etcd keygen", recipientKey, key)
 	case len(private) == 0:
 		in.DecryptProblem = agentpod.Problem{Reason: agentpod.SecretInvalidReason, Message: fmt.Sprintf(
 			"Secret %s has only the public key, and a restore needs the private one; add it as %q, and remove it afterwards", key, encryptionKey)}
