@@ -146,7 +146,7 @@ func TestSurvivorWhoseDatabaseIsOlderThanItsSnapshot(t *testing.T) {
 		// A follower keeps the leader's database under this name until it has installed it.
 		snapshots, err := wal.ValidSnapshotEntries(zap.NewNop(), datadir.ToWALDir(m.DataDir))
 		must(t, err)
-		received := fmt.Sprintf("%016x.snap.db", snapshots[len(snapshots)-1].Index)
+		received := fmt.Sprintf("%016x.snap.db", snapshots[len(snapshots)-1].GetIndex())
 		must(t, os.Rename(path+".current", filepath.Join(filepath.Dir(path), received)))
 		r.seedAndStart(m, o, want)
 	})

@@ -49,7 +49,8 @@ func newJSONAPI() (_ *jsonAPI, err error) {
 	j := &jsonAPI{
 		listener: bufconn.Listen(smallMessage),
 		requests: semaphore.NewWeighted(maxJSONBytes), responses: semaphore.NewWeighted(maxJSONBytes),
-		handlers: runtime.NewServeMux(runtime.WithMarshalerOption(runtime.MIMEWildcard, &runtime.JSONPb{
+		// Like etcd, pass Grpc-Metadata-* headers on. A gRPC client can set the same metadata, so none of it is trusted.
+		handlers: runtime.NewServeMux(runtime.WithLegacyHeaderMatching(), runtime.WithMarshalerOption(runtime.MIMEWildcard, &runtime.JSONPb{
 			UseProtoNames:  true,
 			DiscardUnknown: true,
 		})),

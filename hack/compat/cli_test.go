@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	flagLine    = regexp.MustCompile(`(?m)^ {2,6}(?:(-\w), )?(--[\w.-]+)( \S+)? {3,}(.*)$`)
+	flagLine    = regexp.MustCompile(`(?m)^ {2,6}(?:(-\w), )?(--[\w.-]+)(?:\[=true\|false\])?( \S+)? {3,}(.*)$`)
 	flagDefault = regexp.MustCompile(`\(default (.*)\)$`)
 	commandList = regexp.MustCompile(`(?m)^[\w ]*Commands:\n((?:  .*\n)+)`)
 	commandName = regexp.MustCompile(`(?m)^  (\S+)`)

@@ -45,6 +45,9 @@ type moves map[*types.Named]*types.Named
 func (m moves) keeps(before, after types.Type) bool {
 	switch before := types.Unalias(before).(type) {
 	case *types.Named:
+		if alias, isAlias := after.(*types.Alias); isAlias && alias.String() == before.String() && !strings.HasPrefix(before.String(), module) {
+			return true // A library has moved its type, and left an alias.
+		}
 		return as(after, func(after *types.Named) bool { return m.keepsNamed(before, after) })
 	case *types.Struct:
 		return as(after, func(after *types.Struct) bool { return m.keepsFields(before, after) })
@@ -140,6 +143,20 @@ func TestARenamedTypeMustLeaveAnAlias(t *testing.T) {
 		current := typeCheck(t, module+"/p", "package p; type New struct{}; var V New; "+old)
 		if got := onlyMoved("./p.V: changed from Old to New", released, current); got != want {
 			t.Errorf("%q: got %t", old, got)
+		}
+	}
+}
+
+func TestALibraryMayMoveATypeBehindAnAlias(t *testing.T) {
+	declare := func(library, source string) []*types.Package {
+		p := types.NewPackage(module+"/p", "p")
+		p.Scope().Insert(types.NewVar(token.NoPos, p, "V", typeCheck(t, library, "package l; "+source)[0].Scope().Lookup("T").Type()))
+		return []*types.Package{p}
+	}
+	released := declare("example.com/l", "type T struct{}")
+	for library, want := range map[string]bool{"example.com/l": true, "example.com/l/v2": false} {
+		if got := onlyMoved("./p.V: changed from T to U", released, declare(library, "type T = U; type U struct{}")); got != want {
+			t.Errorf("%s: got %t", library, got)
 		}
 	}
 }
