@@ -17,8 +17,8 @@ var sourceFolders = map[string]string{
 	component.EtcdAgent: "etcdagent", component.APIGateway: "gateway", component.EtcdGateway: "gateway",
 }
 
-// LoadRelease extracts a commit into the empty directory tree, builds the named programs, and loads their images. It uses
-// the checkout's module files, so that libraries come from the build cache.
+// LoadRelease extracts a commit into the empty directory tree, builds the named programs with the commit's own
+// libraries, and loads their images.
 func LoadRelease(
 	ctx context.Context, c *cluster.Cluster, r *progress.Reporter, commit, tree string, names ...string,
 ) (map[string]component.Built, error) {
@@ -26,8 +26,7 @@ func LoadRelease(
 	if err != nil {
 		return nil, err
 	}
-	extract := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c",
-		`git archive "$0" | tar -x -C "$1" && cp go.mod go.sum "$1"`, commit, tree)
+	extract := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", `git archive "$0" | tar -x -C "$1"`, commit, tree)
 	if extract.Dir, err = component.Checkout(); err != nil {
 		return nil, err
 	}
