@@ -49,7 +49,18 @@ func (c metaCluster) awaitRoutes(ec *v1alpha1.EtcdCluster) *corev1.ConfigMap {
 }
 
 // recordRoutes stores the ConfigMap of a gateway after a split of the events, and at the commit point of a migration.
-func recordRoutes(t *testing.T, r release) {
+func recordRoutes(t *testing.T, r release) { r.writeObject(t, gatewayFile, storeRoutes(t)) }
+
+// Other modules cannot set the Reconciler's cache, whose type is internal.
+func TestRouterNeedsNoCache(t *testing.T) {
+	t.Parallel()
+	owners := storeRoutes(t).OwnerReferences
+	if last := owners[len(owners)-1]; last.Kind != "Secret" {
+		t.Errorf("the routes are owned by %v, want the cluster's CA too", owners)
+	}
+}
+
+func storeRoutes(t *testing.T) *corev1.ConfigMap {
 	c := startMetaCluster(t)
 	c.createTargets()
 	ec, gateways := c.createSource(), &etcdgateway.Reconciler{Client: c, Direct: c, Clock: clock.RealClock{}}
@@ -73,7 +84,7 @@ func recordRoutes(t *testing.T, r release) {
 		}
 		return router.Store(ctx, routing)
 	})
-	r.writeObject(t, gatewayFile, c.awaitRoutes(ec))
+	return c.awaitRoutes(ec)
 }
 
 // compareRoutes runs the controllers on the stored ConfigMap, and reports what they or a gateway drop from it.

@@ -124,7 +124,7 @@ func (r *Reconciler) configOwners(ctx context.Context, g *gateway, c etcdgateway
 	case g.target.Imported:
 		return nil, nil
 	}
-	ca, err := agentrun.Find[corev1.Secret](ctx, r.Cache, client.ObjectKey{Namespace: g.target.Namespace, Name: g.target.ClientCASecret()})
+	ca, err := agentrun.Find[corev1.Secret](ctx, g.reader, client.ObjectKey{Namespace: g.target.Namespace, Name: g.target.ClientCASecret()})
 	if ca != nil {
 		owners = append(owners, metav1.OwnerReference{APIVersion: "v1", Kind: "Secret", Name: ca.Name, UID: ca.UID})
 	}

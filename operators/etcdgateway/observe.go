@@ -25,6 +25,8 @@ type gateway struct {
 	plan.Observed
 	// target is the zero value if the cluster cannot be located yet.
 	target etcdaccess.Target
+	// reader is the cache for the controller, and the API server for a Router.
+	reader client.Reader
 
 	// These are nil if the gateway has no such object.
 	configMap          *corev1.ConfigMap
@@ -70,7 +72,7 @@ func (g *gateway) owns(o client.Object) bool {
 }
 
 func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, reader client.Reader) (*gateway, error) {
-	g := &gateway{Now: r.Clock.Now(), Cluster: ec}
+	g := &gateway{Now: r.Clock.Now(), Cluster: ec, reader: reader}
 	var err error
 	if g.target, err = etcdaccess.Resolve(ctx, r.Client, ec); err != nil {
 		return g, g.recordProblem(err)
