@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -90,9 +91,19 @@ spec: {mode: {up: "Off"}, defaults: {listStorms: {mode: Auto}}}
 			t.Errorf("metapilot %s does not name the client and the rule: %v\n%s", command, err, out)
 		}
 	}
+	mustLimitOnlyTheStorm(t, tc, record.Spec.DecidedAt.Time)
 	bystander.MustHaveSeenNoFailure(10)
 	if after := containers(tc); !slices.Equal(before, after) {
 		t.Errorf("containers were restarted:\n%q\n%q", before, after)
+	}
+}
+
+// Other clients are judged 30 to 90 seconds after a rule. By then the bystander has much of the request time.
+func mustLimitOnlyTheStorm(t *testing.T, tc *hosted.Tenant, decided time.Time) {
+	t.Helper()
+	time.Sleep(time.Until(decided.Add(90 * time.Second)))
+	if users := tc.Get("{.spec.apiGateway.automaticRules[*].users[*]}"); users != stormUser {
+		t.Errorf("the rules limit %q, want only the storm", users)
 	}
 }
 

@@ -32,6 +32,9 @@ const (
 
 const (
 	stormRequests = 600 // replaces stormLists for watches and writes, which are cheap
+	// A write mostly waits for etcd's disk and peers, so its duration says little about the client. Writes must also be
+	// this many or this large in total, which a slow etcd cannot cause. One user's event budget allows more than that.
+	stormWrites, stormWriteBytes = 2500, 20 << 20
 	// This many similar users with the same user agent, such as kubelets, count as one client, such as system:node:*.
 	minPatternUsers   = 4
 	minPatternSeconds = 3 * stormSeconds // the API server time from which such a client can be a storm
@@ -114,10 +117,20 @@ func (s *storm) overloads(minSeconds float64) bool {
 	case !(s.share >= stormShare), listcost.IsPattern(s.User) && s.Seconds < minPatternSeconds: // share may be NaN
 		return false
 	case s.Verb != "":
-		return s.Seconds >= stormSeconds && s.Requests+s.Rejected >= stormRequests && s.Resource != "leases"
+		return s.Seconds >= stormSeconds && s.Requests+s.Rejected >= stormRequests && s.Resource != "leases" && s.expensive()
 	}
-	expensive := s.meanSize() >= largeBytes || s.meanSeconds() >= slowSeconds
-	return s.Seconds >= minSeconds && s.calls()+s.Rejected >= stormLists && expensive
+	return s.Seconds >= minSeconds && s.calls()+s.Rejected >= stormLists && s.expensive()
+}
+
+// expensive reports whether the requests are heavy enough to be the cause of the time that they took.
+func (s *storm) expensive() bool {
+	switch s.Verb {
+	case "":
+		return s.meanSize() >= largeBytes || s.meanSeconds() >= slowSeconds
+	case "watch":
+		return true
+	}
+	return s.Requests+s.Rejected >= stormWrites || s.Bytes >= stormWriteBytes
 }
 
 // canBeNamed reports whether a rule can select the client. It excludes single system users. A rule against a pattern of

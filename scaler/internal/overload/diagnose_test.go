@@ -28,6 +28,8 @@ func TestRuleForAStorm(t *testing.T) {
 		"writes":           {func(u *listcost.Usage) { u.Verb, u.Requests = "create", 8000 }, "Limit on create requests of events, user app, user agent okhttp/*, 2000 per minute"},
 		"watches":          {func(u *listcost.Usage) { u.Verb, u.Requests = "watch", 1000 }, "Limit on watch requests"},
 		"few writes":       {func(u *listcost.Usage) { u.Verb = "create" }, ""},
+		"large writes":     {func(u *listcost.Usage) { u.Verb, u.Requests, u.Bytes = "create", 600, 600*50_000 }, "Limit on create"},
+		"rejected writes":  {func(u *listcost.Usage) { u.Verb, u.Bytes, u.Rejected = "create", 0, 8000 }, "Limit on create"},
 		"Leases":           {func(u *listcost.Usage) { u.Verb, u.Resource, u.Requests = "update", "leases", 8000 }, ""},
 		"one long list":    {func(u *listcost.Usage) { u.Pages = 39 }, ""},
 		"brief":            {func(u *listcost.Usage) { u.Seconds = 5 }, ""},
@@ -42,6 +44,22 @@ func TestRuleForAStorm(t *testing.T) {
 		}
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+// A writer that is alone in its tenant has all of the request time, and a slow disk can make that arbitrarily long.
+func TestSlowEtcdMakesNoWriterAStorm(t *testing.T) {
+	for _, verb := range []string{"create", "update", "patch", "delete"} {
+		for _, latency := range []time.Duration{8 * time.Millisecond, 50 * time.Millisecond, time.Second} {
+			const requests = 30 * 60
+			writer := listcost.Usage{
+				Key:      listcost.NewKey("controller", "manager/1", "configmaps").WithVerb(verb),
+				Requests: requests, Bytes: requests * 4 << 10, Seconds: requests * latency.Seconds(),
+			}
+			if got := findStorms([]listcost.Usage{writer}, suspectSeconds); len(got) != 0 {
+				t.Errorf("30 %s requests a second of %s each are a storm: %s", verb, latency, &got[0])
+			}
 		}
 	}
 }
