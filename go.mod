@@ -11,9 +11,9 @@ require (
 	github.com/cloudevents/sdk-go/v2 v2.16.2
 	github.com/cockroachdb/datadriven v1.0.3
 	github.com/fluxcd/helm-controller/api v1.7.3
-	github.com/fluxcd/pkg/apis/meta v1.40.0
+	github.com/fluxcd/pkg/apis/meta v1.41.0
 	github.com/fluxcd/pkg/envsubst v1.10.0
-	github.com/fluxcd/pkg/runtime v0.124.0
+	github.com/fluxcd/pkg/runtime v0.125.0
 	github.com/fluxcd/pkg/sourceignore v0.25.0
 	github.com/go-logr/logr v1.4.4
 	github.com/gobwas/glob v0.2.3 // GitOps reports must match patterns as Helm, Flux and Argo CD do
@@ -141,7 +141,7 @@ require (
 	github.com/fatih/color v1.19.0 // indirect
 	github.com/felixge/httpsnoop v1.1.0 // indirect
 	github.com/fluxcd/pkg/apis/acl v0.12.0 // indirect
-	github.com/fluxcd/pkg/apis/kustomize v1.24.0 // indirect
+	github.com/fluxcd/pkg/apis/kustomize v1.25.0 // indirect
 	github.com/fluxcd/source-controller/api v1.10.0 // indirect
 	github.com/fsnotify/fsnotify v1.10.1 // indirect
 	github.com/fxamacker/cbor/v2 v2.9.6 // indirect

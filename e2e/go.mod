@@ -94,10 +94,10 @@ require (
 	github.com/felixge/httpsnoop v1.1.0 // indirect
 	github.com/fluxcd/helm-controller/api v1.7.3 // indirect
 	github.com/fluxcd/pkg/apis/acl v0.12.0 // indirect
-	github.com/fluxcd/pkg/apis/kustomize v1.24.0 // indirect
-	github.com/fluxcd/pkg/apis/meta v1.40.0 // indirect
+	github.com/fluxcd/pkg/apis/kustomize v1.25.0 // indirect
+	github.com/fluxcd/pkg/apis/meta v1.41.0 // indirect
 	github.com/fluxcd/pkg/envsubst v1.10.0 // indirect
-	github.com/fluxcd/pkg/runtime v0.124.0 // indirect
+	github.com/fluxcd/pkg/runtime v0.125.0 // indirect
 	github.com/fluxcd/pkg/sourceignore v0.25.0 // indirect
 	github.com/fluxcd/source-controller/api v1.10.0 // indirect
 	github.com/fxamacker/cbor/v2 v2.9.6 // indirect
