@@ -17,9 +17,10 @@ type Member struct {
 	Leader   bool
 	Ending   bool // its pod is terminating or missing
 
-	// Only MembersToRescue reads these.
-	Ready bool // its pod is ready, whether or not it could be probed
-	Stuck bool // it runs, but cannot become ready without a restart
+	// Only MembersToRescue and HasQuorumWithout read these.
+	Ready   bool // its pod is ready, whether or not it could be probed
+	Stuck   bool // it runs, but cannot become ready without a restart
+	Learner bool // it has no vote, although its pod can be ready
 }
 
 // Step is the next thing to do. At most one of Restart and Wait is set; both are empty when nothing is left to do.
@@ -73,17 +74,26 @@ func (r Running) MembersToRescue(members []Member, protectQuorum bool) (names []
 	return names
 }
 
-// canRestartStuckMember reports whether a stuck member may be restarted: it may if the ready members are a majority. If
-// none is ready, quorum is already lost, and stuck members are restarted one at a time, in the order of their names.
+// canRestartStuckMember reports whether a stuck member may be restarted: it may if the others are a quorum. If no voter
+// is ready, quorum is already lost, and stuck members are restarted one at a time, in the order of their names.
 func canRestartStuckMember(stuck Member, members []Member) bool {
-	ready, isNext := 0, true
+	holdsBack := func(m Member) bool { return m.Ready && !m.Learner || m.Ending || m.Stuck && m.Name < stuck.Name }
+	return HasQuorumWithout(members, stuck.Name) || !slices.ContainsFunc(members, holdsBack)
+}
+
+// HasQuorumWithout reports whether the ready voters other than the named member are a majority.
+func HasQuorumWithout(members []Member, name string) bool {
+	var voters, ready int
 	for _, m := range members {
-		if m.Ready && !m.Ending {
+		if m.Learner {
+			continue
+		}
+		voters++
+		if m.Ready && !m.Ending && m.Name != name {
 			ready++
 		}
-		isNext = isNext && !m.Ending && (!m.Stuck || m.Name >= stuck.Name)
 	}
-	return ready > len(members)/2 || ready == 0 && isNext
+	return ready > voters/2
 }
 
 // OthersHealthy reports whether, according to the cluster's status, all members except the named one are healthy

@@ -53,7 +53,7 @@ func (w Workload) frozenProblem(cause string, upToDate bool) Problem {
 // NextRescue picks a member that needs a rescue, ahead of any rollout. Of the Spec it needs only the name, so a member
 // gets its memory also while no new Spec can be applied.
 func (w Workload) NextRescue() disruption.Step {
-	for _, name := range disruption.Of(w.Tenant, w.Cluster).MembersToRescue(w.members(), true) {
+	for _, name := range disruption.Of(w.Tenant, w.Cluster).MembersToRescue(w.Members(), true) {
 		pod := w.pod(name)
 		comesBack := !w.Deployed.Unobserved && (pod.Admitted || w.Refusal == "") && !pod.Pinned && !slices.Contains(w.DeletedClaims, name)
 		if w.NeedsRescue(name) && comesBack {

@@ -14,7 +14,7 @@ func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	if rescue := w.NextRescue(); rescue.Restart != "" || w.Deployed.Hash != hash || w.Deployed.Unobserved || w.Refusal != "" {
 		return rescue
 	}
-	members := w.members()
+	members := w.Members()
 	next := disruption.Of(w.Tenant, w.Cluster).Next(disruption.Rollout, members)
 	serves := slices.ContainsFunc(members, func(m disruption.Member) bool { return m.Name == next.Restart && !m.Broken })
 	switch why := w.whyKeep(w.pod(next.Restart), serves); {
@@ -52,13 +52,6 @@ func (w Workload) becameUnreachable(p Pod) bool {
 
 func (p Pod) whyPinned() string {
 	return "keeping " + p.Name + ", because its volume is local to node " + p.Node + ", which takes no new pods; uncordon or untaint it"
-}
-
-// HasQuorumWithout reports whether the other ready voters are a majority.
-func (w Workload) HasQuorumWithout(member string) bool {
-	return w.count(func(p Pod) bool {
-		return p.Name != member && p.staysReady() && !disruption.IsLearner(w.Cluster, p.Name)
-	}) > w.voters()/2
 }
 
 // pod returns the zero value if a member has no pod.

@@ -209,14 +209,14 @@ func (w Workload) MissingPods() (names []string) {
 	return names
 }
 
-// members describes the pods to package disruption. A missing one counts as being replaced.
-func (w Workload) members() (all []disruption.Member) {
+// Members describes the pods to package disruption. A missing one counts as being replaced.
+func (w Workload) Members() (all []disruption.Member) {
 	for ordinal := range max(w.Replicas(), w.Deployed.Replicas()) {
 		m := disruption.Member{Name: w.Spec.names().PodName(ordinal), Ending: true}
 		if pod := w.pod(m.Name); pod.Name != "" {
 			m = pod.member(w.Deployed.Hash, w.Now, w.Spec.CAsCreated)
 		}
-		m.Ready = m.Ready && !disruption.IsLearner(w.Cluster, m.Name)
+		m.Learner = disruption.IsLearner(w.Cluster, m.Name)
 		all = append(all, m)
 	}
 	return all

@@ -64,7 +64,7 @@ func (r *Rollout) Check(ctx context.Context, w *etcdset.Workload) {
 // but a rescue has its own, so that it does not depend on what keeps another pod from being created.
 func (r *Rollout) checkReplacement(ctx context.Context, w *etcdset.Workload, state *etcdset.Pod) (err error) {
 	pod := r.PodsByName[state.Name]
-	if !w.HasQuorumWithout(pod.Name) { // Otherwise the others serve, and can give it new data on another node.
+	if !disruption.HasQuorumWithout(w.Members(), pod.Name) { // Otherwise the others serve, and can give it new data on another node.
 		state.Pinned, err = IsPinned(ctx, r.Direct, pod, true)
 	}
 	tried := w.Refusal != "" || slices.ContainsFunc(w.Pods, func(p etcdset.Pod) bool { return p.Admitted })

@@ -18,6 +18,7 @@ func TestMembersAreResizedWithoutCostingQuorum(t *testing.T) {
 		"unready stuck stuck": "db-1",
 		"ending stuck stuck":  "",
 		"ready stuck learner": "",
+		"stuck stuck learner": "db-0",
 		// A crashed member does not vote, so it waits for no other.
 		"ending crashed crashed": "db-1",
 		"unready ready crashed":  "db-2",
