@@ -137,7 +137,7 @@ func (b *Backup) build(ctx context.Context, request Request, plan *plan, path st
 func compactAndFillResult(ctx context.Context, request Request, path string, summary database.Summary, result *Result) (err error) {
 	result.Revision, result.HighestRevision = summary.Revision, max(result.HighestRevision, summary.Revision)
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
-	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
+	result.Keys, result.SizeBytes, result.HasCompactionKey = summary.Keys, summary.SizeBytes, summary.HasCompactionKey
 	result.KMSPlugins, result.KMSSamples = summary.KMSPlugins, summary.KMSSamples
 	if !request.KeepHistory && summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
 		request.report("removing the history")

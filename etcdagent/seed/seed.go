@@ -120,7 +120,7 @@ func stage(ctx context.Context, o Options, v volume) (result Result, err error) 
 	if result.KeepRevision {
 		result.NewRevision, bumped = result.Revision, 0
 	}
-	if result.ClusterID, err = bootstrap(o, v.staging, path, bumped); err != nil {
+	if result.ClusterID, err = bootstrap(o, v.staging, path, bumped, result.HasCompactionKey); err != nil {
 		return Result{}, err
 	}
 	return result, v.writeMarker(result)
@@ -128,7 +128,7 @@ func stage(ctx context.Context, o Options, v volume) (result Result, err error) 
 
 // bootstrap builds a data directory around a database. etcdutl would copy the database, which takes twice the time and
 // space. It is therefore run on an empty database, whose membership is then copied into the real one.
-func bootstrap(o Options, dir, path string, revision int64) (clusterID string, err error) {
+func bootstrap(o Options, dir, path string, revision int64, hasCompactionKey bool) (clusterID string, err error) {
 	empty, output := filepath.Join(dir, "empty"), filepath.Join(dir, "output")
 	if err := database.Create(empty); err != nil {
 		return "", err
@@ -145,7 +145,7 @@ func bootstrap(o Options, dir, path string, revision int64) (clusterID string, e
 	if err := database.Rebase(path, template, revision); err != nil {
 		return "", err
 	}
-	if revision > 0 {
+	if revision > 0 && !hasCompactionKey {
 		if err := database.AddCompactionKey(path, revision, o.Kubernetes); err != nil {
 			return "", err
 		}

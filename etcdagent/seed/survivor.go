@@ -66,7 +66,7 @@ func rebuildDatabase(ctx context.Context, dataDir, path string) (Result, error) 
 	return Result{
 		Done: true, RaftTerm: log.last.GetTerm(), RaftIndex: log.last.GetIndex(),
 		Revision: summary.Revision, Hash: summary.Hash, Keys: summary.Keys, SizeBytes: summary.SizeBytes,
-		KMSPlugins: summary.KMSPlugins,
+		KMSPlugins: summary.KMSPlugins, HasCompactionKey: summary.HasCompactionKey,
 	}, err
 }
 

@@ -45,10 +45,9 @@ func copyCurrent(ctx context.Context, from *bolt.Tx, db *bolt.DB, live []bool) e
 	if err := db.Update(func(to *bolt.Tx) error { return copyMetadata(from, to) }); err != nil {
 		return err
 	}
-	last, number := mainRevisionOfLast(from), 0
-	return copyEntries(ctx, from, db, keyBucket, func(key, _ []byte) bool {
-		number++
-		return live[number] || mainRevision(key) == last // etcd's own compaction keeps the last revision whole, too.
+	last := mainRevisionOfLast(from)
+	return copyEntries(ctx, from, db, func(e entry) bool {
+		return live[e.number] || mainRevision(e.key) == last // etcd's own compaction keeps the last revision whole, too.
 	})
 }
 

@@ -1,7 +1,6 @@
 package database
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -9,12 +8,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
-
-	"github.com/metapilot/metapilot/etcdagent/internal/writeback"
 )
-
-// copyReleaseBytes is read from the source before its pages are released. The kernel maps up to 16 times as much.
-const copyReleaseBytes = 1 << 20
 
 // Extraction describes a database that is built from a part of a snapshot.
 type Extraction struct {
@@ -46,9 +40,9 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 					compactions[string(key)] = mainRevision(from.Bucket(metaBucket).Get(key))
 				}
 			}
-			keep := func(_, value []byte) bool { return len(value) > 0 && e.Keep(userKey(value)) }
-			return errors.Join(copyEntries(ctx, from, db, keyBucket, keep),
-				copyEntries(ctx, from, db, leaseBucket, func(_, _ []byte) bool { return true }))
+			keep := func(stored entry) bool { return len(stored.value) > 0 && e.Keep(userKey(stored.value)) }
+			return errors.Join(copyEntries(ctx, from, db, keep),
+				db.Update(func(to *bolt.Tx) error { return copyBucket(from, to, leaseBucket) }))
 		})
 	}
 	if err != nil {
@@ -68,35 +62,4 @@ func (e Extraction) writeKeyAndCompactions(tx *bolt.Tx, compactions map[string]i
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, keep func(key, value []byte) bool) error {
-	if from.Bucket(name) == nil {
-		return nil
-	}
-	cursor := from.Bucket(name).Cursor()
-	k, v := cursor.First()
-	copyBatch := func(tx *bolt.Tx) error {
-		defer releasePages(from)
-		bucket, err := tx.CreateBucketIfNotExists(name)
-		for read, written, last := 0, 0, 0; err == nil && k != nil && written < batchBytes(last); k, v = cursor.Next() {
-			bucket.FillPercent = 1 // etcd only appends.
-			if keep(k, v) {
-				written, last = written+len(k)+len(v), len(v)
-				err = bucket.Put(k, bytes.Clone(v)) // Otherwise the commit would map the released pages again.
-			}
-			read += len(k) + len(v)
-			if read >= copyReleaseBytes {
-				releasePages(from)
-				read, err = 0, errors.Join(err, ctx.Err())
-			}
-		}
-		return errors.Join(err, ctx.Err())
-	}
-	for k != nil {
-		if err := errors.Join(to.Update(copyBatch), writeback.Step(to.Path())); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -28,6 +28,8 @@ type Summary struct {
 	VerifiedRevision int64
 	// KMSPlugins and KMSSamples describe the current values that are encrypted with KMS. Only Summarize sets them.
 	KMSPlugins, KMSSamples string
+	// HasCompactionKey is true if CompactionKey is a current key.
+	HasCompactionKey bool
 
 	live *liveEntries
 }
@@ -92,8 +94,9 @@ func summarize(tx *bolt.Tx, checkpoint format.Checkpoint, visit Visitor) (Summar
 	s := Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
 	table, content, anyLive := crc32.MakeTable(crc32.Castagnoli), xxhash.New(), false
 	checkpoint.Hash = crc32.Checksum(keyBucket, table)
-	s.live = new(findLiveEntries(tx, checkpoint.Revision))
-	for e := range entries(tx) {
+	all := entries(tx)
+	s.live = new(findLiveEntries(all, checkpoint.Revision))
+	for e := range all {
 		live, liveAtEnd := s.live.atCheckpoint[e.number], s.live.atEnd[e.number]
 		if main := mainRevision(e.key); live || main > checkpoint.CompactRevision && main <= checkpoint.Revision {
 			checkpoint.Hash = crc32.Update(crc32.Update(checkpoint.Hash, table, e.key), table, e.value)
@@ -101,7 +104,9 @@ func summarize(tx *bolt.Tx, checkpoint format.Checkpoint, visit Visitor) (Summar
 		}
 		if liveAtEnd && len(e.value) > 0 { // An empty entry marks a revision bump.
 			_, _ = content.Write(e.value) // It never fails.
-			visit(mainRevision(e.key), userKey(e.value), e.value)
+			key := userKey(e.value)
+			visit(mainRevision(e.key), key, e.value)
+			s.HasCompactionKey = s.HasCompactionKey || string(key) == CompactionKey
 			s.Keys, s.LiveBytes = s.Keys+1, s.LiveBytes+int64(len(e.key)+len(e.value))
 		}
 	}

@@ -9,8 +9,8 @@ import (
 )
 
 // releaseBytes limits the memory use of a scan. bbolt maps the file into memory, so pages that were read count toward
-// the RSS. A scan releases them each time it has read this much.
-const releaseBytes = 8 << 20
+// the RSS. A scan releases them each time it has read this much, of which the kernel maps up to 16 times as much.
+const releaseBytes = 1 << 20
 
 // entry is one version of a key. Its number counts from 1, in the order of revisions.
 type entry struct {
@@ -18,12 +18,14 @@ type entry struct {
 	key, value []byte
 }
 
-// entries iterates over all stored versions of all keys, oldest first.
+// entries iterates over all stored versions of all keys, oldest first. It can be used for several scans.
 func entries(tx *bolt.Tx) iter.Seq[entry] {
+	extents := findExtents(tx)
 	return func(yield func(entry) bool) {
-		cursor, read := tx.Bucket(keyBucket).Cursor(), 0
+		cursor, ahead, read := tx.Bucket(keyBucket).Cursor(), prefetcher{tx: tx, extents: extents}, 0
 		e := entry{number: 1}
 		for e.key, e.value = cursor.First(); e.key != nil; e.key, e.value = cursor.Next() {
+			ahead.advance(mainRevision(e.key))
 			if !yield(e) {
 				return
 			}
@@ -49,9 +51,9 @@ func (e entry) id() keyID {
 // indexed by entry.number: atCheckpoint is for the checkpoint's revision, and atEnd for the newest revision.
 type liveEntries struct{ atCheckpoint, atEnd []bool }
 
-func findLiveEntries(tx *bolt.Tx, checkpoint int64) liveEntries {
+func findLiveEntries(all iter.Seq[entry], checkpoint int64) liveEntries {
 	index, count := map[keyID]struct{ atCheckpoint, atEnd uint32 }{}, uint32(0) // A deleted key has the number 0.
-	for e := range entries(tx) {
+	for e := range all {
 		id := e.id()
 		latest := index[id]
 		latest.atEnd, count = e.number, e.number

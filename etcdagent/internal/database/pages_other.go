@@ -5,3 +5,5 @@ package database
 import bolt "go.etcd.io/bbolt"
 
 func releasePages(*bolt.Tx) {}
+
+func requestPages(*bolt.Tx, extent) {}

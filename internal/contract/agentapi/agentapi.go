@@ -203,6 +203,8 @@ type Result struct {
 	KMSSamples string `json:"kmsSamples,omitempty"`
 	// Moved is set if the backup records a migration of all its data.
 	Moved Move `json:"moved,omitzero"`
+	// HasCompactionKey spares seed the search for kube-apiserver's compact_rev_key, during which etcd is stopped.
+	HasCompactionKey bool `json:"hasCompactionKey,omitempty"`
 	// KeepRevision tells seed to start the cluster at Revision, with its history. A migrate agent sets it.
 	KeepRevision bool `json:"keepRevision,omitempty"`
 
