@@ -79,10 +79,7 @@ func (t *trial) run(ctx context.Context) (err error) {
 	}
 	defer t.source.stop()
 	defer func() { err = errors.Join(err, t.stopBackup()) }()
-	fill := func(ctx context.Context) error {
-		_, err := t.source.client.Put(ctx, "compact_rev_key", "0") // A restore would add it if it were missing.
-		return errors.Join(err, t.source.write(ctx, "/registry/pods", t.size<<20))
-	}
+	fill := func(ctx context.Context) error { return t.source.fill(ctx, t.size<<20) }
 	for _, step := range []struct {
 		name string
 		run  func(context.Context) error
@@ -174,7 +171,7 @@ func (t *trial) measureThroughput(ctx context.Context) error {
 // writeDuringOutage rewrites a quarter of the data while S3 hangs. That counts for peak memory, but not for the RPO.
 func (t *trial) writeDuringOutage(ctx context.Context) error {
 	t.s3.Freeze()
-	err := t.source.write(ctx, "/registry/pods", t.size<<18) // A quarter of t.size MiB, in bytes.
+	err := t.source.rewriteQuarter(ctx, t.size<<20)
 	time.Sleep(t.options.writeDuration)
 	t.s3.Thaw()
 	return errors.Join(err, t.catchUp(ctx))

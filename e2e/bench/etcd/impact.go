@@ -44,7 +44,7 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 		return nil, err
 	}
 	fmt.Fprintf(os.Stderr, "%d MiB: write latency\n", t.size)
-	if err := t.source.write(ctx, "/registry/pods", t.size<<20); err != nil {
+	if err := t.source.fill(ctx, t.size<<20); err != nil {
 		return nil, err
 	}
 	t.storage.Prefix += "-latency"

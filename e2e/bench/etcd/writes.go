@@ -4,7 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	mathrand "math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -29,22 +32,45 @@ func compressibleValue(size int) string {
 	return b.String()[:size]
 }
 
-// write puts the given amount of data under a prefix, as fast as etcd takes it.
-func (m *member) write(ctx context.Context, prefix string, bytes int) error {
+// fill puts the given amount of data, and ages the database. As in a cluster that has run for a while, most of the data
+// then lies in pages that compactions have freed, so that its order in the file is not that of its revisions.
+func (m *member) fill(ctx context.Context, bytes int) error {
+	const agingRounds = 4
+	err := m.write(ctx, bytes, 1)
+	for round := 0; round < agingRounds && err == nil; round++ {
+		err = errors.Join(m.rewriteQuarter(ctx, bytes), m.compact(ctx))
+	}
+	return err
+}
+
+func (m *member) rewriteQuarter(ctx context.Context, bytes int) error { return m.write(ctx, bytes, 4) }
+
+// write puts one in so many keys of the given amount of data, chosen at random, as fast as etcd takes it.
+func (m *member) write(ctx context.Context, bytes, oneIn int) error {
 	const perTransaction = 100
+	keys := mathrand.Perm(bytes / objectBytes)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(4)
-	for batch := range bytes/objectBytes/perTransaction + 1 {
+	for batch := range slices.Chunk(keys[:len(keys)/oneIn], perTransaction) {
 		group.Go(func() error {
 			var puts []clientv3.Op
-			for i := range perTransaction {
-				puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s/%d/%d", prefix, batch, i), compressibleValue(objectBytes)))
+			for _, key := range batch {
+				puts = append(puts, clientv3.OpPut(fmt.Sprint("/registry/pods/default/", key), compressibleValue(objectBytes)))
 			}
 			_, err := m.client.Txn(ctx).Then(puts...).Commit()
 			return err
 		})
 	}
 	return group.Wait()
+}
+
+// compact removes the history, and records that as kube-apiserver does. A restore would add the key if it were missing.
+func (m *member) compact(ctx context.Context) error {
+	put, err := m.client.Put(ctx, "compact_rev_key", "0")
+	if err == nil {
+		_, err = m.client.Compact(ctx, put.Header.Revision, clientv3.WithCompactPhysical())
+	}
+	return err
 }
 
 // throughput returns the small puts per second that concurrent writers achieve. It writes ConfigMap keys, because the
