@@ -64,6 +64,11 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Version string `json:"version,omitempty"`
+	// VolumeBytes is the size of the smallest volume of a voting member, which is less than storage.size if it could not
+	// be expanded. It is absent while no volume is bound.
+	//
+	// +optional
+	VolumeBytes int64 `json:"volumeBytes,omitempty"`
 	// ReadyMembers is the number of healthy and desired members, such as "3/3".
 	//
 	// +optional

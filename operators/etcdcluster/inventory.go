@@ -99,11 +99,13 @@ func (s *session) readNode(ctx context.Context, name string) (plan.Node, error) 
 }
 
 func claimOf(claim *corev1.PersistentVolumeClaim) *plan.Claim {
+	resize := claim.Status.AllocatedResourceStatuses[corev1.ResourceStorage]
 	return &plan.Claim{
 		UID: string(claim.UID), Terminating: !claim.DeletionTimestamp.IsZero(),
 		Since: cmp.Or(claim.DeletionTimestamp, &claim.CreationTimestamp).Time,
 		Bound: claim.Spec.VolumeName != "" || claim.Status.Phase == corev1.ClaimBound, Lost: claim.Status.Phase == corev1.ClaimLost,
 		RequestedBytes: claim.Spec.Resources.Requests.Storage().Value(), CapacityBytes: claim.Status.Capacity.Storage().Value(),
+		Resizing: resize != "" && resize != corev1.PersistentVolumeClaimNodeResizePending, // That ends when a pod mounts it.
 	}
 }
 

@@ -34,6 +34,15 @@ var lifeCycle = []struct {
 	{name: "back up", start: createBackup, want: func(s *subject) {
 		s.awaitCondition(&v1alpha1.EtcdBackup{ObjectMeta: s.objectMeta()}, v1alpha1.ReadyCondition, "BackedUp")
 	}},
+	{name: "volume that cannot grow", start: func(s *subject) {
+		s.patchStatus(s.claim(0), `{"capacity": {"storage": "64Mi"}, "allocatedResourceStatuses": {"storage": "ControllerResizeInfeasible"}}`)
+		s.await("the volume's size", func(ec *v1alpha1.EtcdCluster) bool { return ec.Status.VolumeBytes == 64<<20 })
+		s.startRestore("small", fmt.Sprintf(`"backup": {"name": %q}, "dryRun": true`, s.key.Name))
+	}, want: func(s *subject) {
+		s.awaitCondition(s.restore("small"), v1alpha1.ReadyCondition, "DoesNotFit")
+		s.patchStatus(s.claim(0), `{"capacity": null, "allocatedResourceStatuses": null}`)
+		s.await("no size", func(ec *v1alpha1.EtcdCluster) bool { return ec.Status.VolumeBytes == 0 })
+	}},
 	{name: "lost data", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 0)) }, want: func(s *subject) {
 		s.awaitReason(v1alpha1.StalledCondition, v1alpha1.DataLostReason, "EtcdRestore")
 		s.awaitCondition(s.owner, v1alpha1.StalledCondition, v1alpha1.DataLostReason)

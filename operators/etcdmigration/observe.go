@@ -1,9 +1,11 @@
 package etcdmigration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -82,7 +84,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *state, name string, 
 		return err
 	}
 	*t, err = etcdaccess.Resolve(ctx, r.Direct, c.Object)
-	c.VolumeBytes = t.Storage.Size.Value()
+	c.VolumeBytes = min(t.Storage.Size.Value(), cmp.Or(c.Object.Status.VolumeBytes, math.MaxInt64))
 	return noteUnresolved(c, err)
 }
 

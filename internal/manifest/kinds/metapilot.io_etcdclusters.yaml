@@ -1104,6 +1104,12 @@ spec:
               version:
                 description: Version is the lowest version among the members.
                 type: string
+              volumeBytes:
+                description: |-
+                  VolumeBytes is the size of the smallest volume of a voting member, which is less than storage.size if it could not
+                  be expanded. It is absent while no volume is bound.
+                format: int64
+                type: integer
               wakeTime:
                 description: WakeTime is when the last hibernation ended.
                 format: date-time

@@ -122,6 +122,8 @@ type Claim struct {
 	// Lost is true if the claim's PersistentVolume no longer exists.
 	Lost                          bool
 	RequestedBytes, CapacityBytes int64
+	// Resizing is true if the storage driver is still expanding the volume, or has found that it cannot.
+	Resizing bool
 	// Since is when the claim was deleted, or else when it was created.
 	Since time.Time
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -34,6 +35,23 @@ func (c *cluster) fitsNewVolume(m member) bool {
 
 func isGrowing(claim *Claim) bool {
 	return claim != nil && claim.Bound && !claim.Terminating && claim.CapacityBytes < claim.RequestedBytes
+}
+
+// smallestVolume returns status.volumeBytes. A learner is left out, because its new claim is expanded only once it is bound.
+func (c *cluster) smallestVolume() (smallest int64) {
+	learner, joining := c.learner()
+	for i, slot := range c.Workload.Slots[:min(int(c.Desired), len(c.Workload.Slots))] {
+		claim := slot.Claim
+		if claim == nil || claim.Terminating || claim.CapacityBytes == 0 || joining && learner.ordinal == int32(i) {
+			continue
+		}
+		size := claim.CapacityBytes
+		if !claim.Resizing { // A driver whose volumes are directories never updates the capacity.
+			size = max(size, claim.RequestedBytes)
+		}
+		smallest = min(size, cmp.Or(smallest, size))
+	}
+	return smallest
 }
 
 // fullVolumes reports voters whose volume is full and that a replacement would not help.

@@ -81,7 +81,7 @@ type Cluster struct {
 	Conflict string
 	// RoutedFrom are the other EtcdClusters whose gateways route keys to this one. They are read only in preflight.
 	RoutedFrom []v1alpha1.EtcdCluster
-	// VolumeBytes is the size of each member's volume, or 0 for an imported cluster.
+	// VolumeBytes is the size of the smallest volume, or 0 for an imported cluster.
 	VolumeBytes int64
 }
 

@@ -218,7 +218,7 @@ func (d *decision) runPreflight() phase.Outcome {
 	d.status.Keys, d.status.SizeBytes = task.Result.Keys, task.Result.SizeBytes
 	need := max(task.Result.SizeBytes, task.Result.StoredBytes) + etcdnames.MinWALBytes
 	if volume := d.Target.VolumeBytes; volume > 0 && need > volume {
-		return refuse(DoesNotFitReason, "the data takes %d MiB with etcd's overhead and WAL, and each volume of EtcdCluster %s "+
+		return refuse(DoesNotFitReason, "the data takes %d MiB with etcd's overhead and WAL, and a volume of EtcdCluster %s "+
 			"has %d MiB; use a target with larger volumes", need>>20, d.spec.Target.Name, volume>>20)
 	}
 	return phase.Proceed()

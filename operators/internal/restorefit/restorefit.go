@@ -44,7 +44,9 @@ type Data struct {
 type Limits struct {
 	EtcdVersion string `json:"etcdVersion"`
 	QuotaBytes  int64  `json:"quotaBytes"`
-	VolumeBytes int64  `json:"volumeBytes"`
+	// VolumeBytes is the desired size of the volumes, and BoundBytes that of the smallest one that exists.
+	VolumeBytes int64 `json:"volumeBytes"`
+	BoundBytes  int64 `json:"boundBytes"`
 	// KubernetesVersion and ServiceCIDRs are the tenant's, also before it has a StatefulSet.
 	KubernetesVersion string `json:"kubernetesVersion"`
 	ServiceCIDRs      string `json:"serviceCIDRs"`
@@ -64,6 +66,7 @@ func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
 // ReadSpec sets the limits that etcd would be deployed with. The owner is the tenant of a tenant's etcd, or nil.
 func (l *Limits) ReadSpec(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluster) {
 	var args []string
+	l.BoundBytes = ec.Status.VolumeBytes
 	if m := ec.Spec.Managed; m != nil {
 		l.VolumeBytes, l.EtcdVersion = m.Storage.Size.Value(), m.Version
 		args = etcdflags.Member{Version: m.Version, Extra: m.ExtraArgs}.Args()
@@ -75,8 +78,7 @@ func (l *Limits) ReadSpec(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluste
 }
 
 // ReadMembers replaces the limits of ReadSpec with the deployed ones. The StatefulSet may be nil.
-func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.StatefulSet) {
-	l.VolumeBytes = storage.Size.Value()
+func (l *Limits) ReadMembers(members *appsv1.StatefulSet) {
 	if members == nil {
 		return
 	}
@@ -107,6 +109,9 @@ func (l Limits) Check(d Data) agentpod.Problem {
 	case l.VolumeBytes > 0 && d.SizeBytes+etcdnames.MinWALBytes > l.VolumeBytes:
 		return problem(doesNotFitReason, "the restored database takes %d MiB, and each volume has %d MiB, of which etcd's "+
 			"WAL needs %d; raise the storage size first", size, l.VolumeBytes/mebibyte, etcdnames.MinWALBytes/mebibyte)
+	case l.BoundBytes > 0 && d.SizeBytes+etcdnames.MinWALBytes > l.BoundBytes:
+		return problem(doesNotFitReason, "the restored database takes %d MiB and etcd's WAL %d, but a volume still has only %d MiB; "+
+			"the EtcdCluster's condition VolumesSized reports its expansion", size, etcdnames.MinWALBytes/mebibyte, l.BoundBytes/mebibyte)
 	case hasNewerMinor(d.KubernetesVersion, l.KubernetesVersion):
 		return problem(newerKubernetesReason, "the backup is from Kubernetes %s, and the tenant has %s; raise its "+
 			"spec.version and wait for the upgrade, or recreate the tenant with that version and initialData: Restore",
