@@ -14,7 +14,7 @@ import (
 const (
 	// walBytes is the usual size of the WAL: five segments and a preallocated one.
 	walBytes       = 6 * 64 * mebibyte
-	expansionRetry = 5 * time.Minute
+	expansionRetry = time.Minute
 	// claimTimeout is how long a claim may take to be bound, or to go away.
 	claimTimeout = 5 * time.Minute
 )
@@ -127,9 +127,9 @@ func (c *cluster) growingClaims() []string {
 func (c *cluster) volumesSized() metav1.Condition {
 	small, pending := c.smallClaims(), c.growingClaims()
 	if len(small) > 0 && c.History.ExpansionError != "" {
-		return falseCondition(v1alpha1.VolumesSizedCondition, ExpansionRefusedReason, fmt.Sprintf("a volume cannot be expanded: %s. "+
-			"Check that its StorageClass has allowVolumeExpansion: true, or set %s back", c.History.ExpansionError,
-			c.specField("storage.size")))
+		return falseCondition(v1alpha1.VolumesSizedCondition, ExpansionRefusedReason, "a volume cannot be expanded: "+c.History.ExpansionError+
+			". Set allowVolumeExpansion: true on its StorageClass, or move the data to a new cluster with larger volumes; the expansion is "+
+			"retried every minute")
 	}
 	for _, action := range small {
 		pending = append(pending, action.Name)

@@ -98,6 +98,7 @@ func (l *Limits) readQuota(args []string) {
 
 // Check returns why the members would not start or accept no write, or why the API servers could not use the data.
 func (l Limits) Check(d Data) agentpod.Problem {
+	const wal = etcdnames.MinWALBytes / mebibyte
 	size := (d.SizeBytes + mebibyte - 1) / mebibyte
 	switch {
 	case hasNewerMinor(d.EtcdVersion, l.EtcdVersion):
@@ -108,10 +109,10 @@ func (l Limits) Check(d Data) agentpod.Problem {
 			"quota-backend-bytes first", size, l.QuotaBytes/mebibyte)
 	case l.VolumeBytes > 0 && d.SizeBytes+etcdnames.MinWALBytes > l.VolumeBytes:
 		return problem(doesNotFitReason, "the restored database takes %d MiB, and each volume has %d MiB, of which etcd's "+
-			"WAL needs %d; raise the storage size first", size, l.VolumeBytes/mebibyte, etcdnames.MinWALBytes/mebibyte)
+			"WAL needs %d MiB; raise storage.size to at least %dMi first", size, l.VolumeBytes/mebibyte, wal, size+wal)
 	case l.BoundBytes > 0 && d.SizeBytes+etcdnames.MinWALBytes > l.BoundBytes:
-		return problem(doesNotFitReason, "the restored database takes %d MiB and etcd's WAL %d, but a volume still has only %d MiB; "+
-			"the EtcdCluster's condition VolumesSized reports its expansion", size, etcdnames.MinWALBytes/mebibyte, l.BoundBytes/mebibyte)
+		return problem(doesNotFitReason, "the restored database and etcd's WAL take %d MiB, but a volume has %d MiB and has not been "+
+			"expanded to storage.size; the EtcdCluster's condition VolumesSized gives the cause and the remedy", size+wal, l.BoundBytes/mebibyte)
 	case hasNewerMinor(d.KubernetesVersion, l.KubernetesVersion):
 		return problem(newerKubernetesReason, "the backup is from Kubernetes %s, and the tenant has %s; raise its "+
 			"spec.version and wait for the upgrade, or recreate the tenant with that version and initialData: Restore",
