@@ -1,6 +1,7 @@
 package v1alpha1
 
 import (
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -64,11 +65,11 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Version string `json:"version,omitempty"`
-	// VolumeBytes is the size of the smallest volume of a voting member, which is less than storage.size if it could not
+	// VolumeSize is the size of the smallest volume of a voting member, which is less than storage.size if it could not
 	// be expanded. It is absent while no volume is bound.
 	//
 	// +optional
-	VolumeBytes int64 `json:"volumeBytes,omitempty"`
+	VolumeSize *resource.Quantity `json:"volumeSize,omitempty"`
 	// ReadyMembers is the number of healthy and desired members, such as "3/3".
 	//
 	// +optional

@@ -96,7 +96,7 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state) error {
 	}
 	var limits restorefit.Limits
 	limits.ReadSpec(s.Cluster, s.target.Tenant)
-	limits.ReadMembers(statefulSet)
+	limits.ReadMembers(s.target.Storage, statefulSet)
 	if tenant := s.keyOwner(); tenant != nil {
 		limits.ReadTenant(tenant)
 	}

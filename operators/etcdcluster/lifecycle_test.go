@@ -36,12 +36,14 @@ var lifeCycle = []struct {
 	}},
 	{name: "volume that cannot grow", start: func(s *subject) {
 		s.patchStatus(s.claim(0), `{"capacity": {"storage": "64Mi"}, "allocatedResourceStatuses": {"storage": "ControllerResizeInfeasible"}}`)
-		s.await("the volume's size", func(ec *v1alpha1.EtcdCluster) bool { return ec.Status.VolumeBytes == 64<<20 })
+		s.await("the volume's size", func(ec *v1alpha1.EtcdCluster) bool {
+			return ec.Status.VolumeSize != nil && ec.Status.VolumeSize.String() == "64Mi"
+		})
 		s.startRestore("small", fmt.Sprintf(`"backup": {"name": %q}, "dryRun": true`, s.key.Name))
 	}, want: func(s *subject) {
 		s.awaitCondition(s.restore("small"), v1alpha1.ReadyCondition, "DoesNotFit")
 		s.patchStatus(s.claim(0), `{"capacity": null, "allocatedResourceStatuses": null}`)
-		s.await("no size", func(ec *v1alpha1.EtcdCluster) bool { return ec.Status.VolumeBytes == 0 })
+		s.await("no size", func(ec *v1alpha1.EtcdCluster) bool { return ec.Status.VolumeSize == nil })
 	}},
 	{name: "lost data", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 0)) }, want: func(s *subject) {
 		s.awaitReason(v1alpha1.StalledCondition, v1alpha1.DataLostReason, "EtcdRestore")

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -84,7 +83,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *state, name string, 
 		return err
 	}
 	*t, err = etcdaccess.Resolve(ctx, r.Direct, c.Object)
-	c.VolumeBytes = min(t.Storage.Size.Value(), cmp.Or(c.Object.Status.VolumeBytes, math.MaxInt64))
+	c.VolumeBytes = min(t.Storage.Size.Value(), cmp.Or(c.Object.Status.VolumeSize, &t.Storage.Size).Value())
 	return noteUnresolved(c, err)
 }
 

@@ -184,7 +184,7 @@ func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) 
 	} else if w != nil {
 		s.Workload.Exists, s.Workload.Stopped = true, *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation
 	}
-	s.Workload.ReadMembers(s.workload)
+	s.Workload.ReadMembers(s.target.Storage, s.workload)
 	for i := range int32(etcdnames.MaxMembers) {
 		if err := r.observeMember(ctx, s, i); err != nil {
 			return err

@@ -58,7 +58,8 @@ func findExtents(tx *bolt.Tx) []extent {
 			return all
 		}
 		branches = append(branches, level...)
-		if level = t.nextLevel(level); len(level) == 0 {
+		level = t.nextLevel(level)
+		if len(level) == 0 {
 			break
 		}
 	}

@@ -1104,12 +1104,15 @@ spec:
               version:
                 description: Version is the lowest version among the members.
                 type: string
-              volumeBytes:
+              volumeSize:
+                anyOf:
+                - type: integer
+                - type: string
                 description: |-
-                  VolumeBytes is the size of the smallest volume of a voting member, which is less than storage.size if it could not
+                  VolumeSize is the size of the smallest volume of a voting member, which is less than storage.size if it could not
                   be expanded. It is absent while no volume is bound.
-                format: int64
-                type: integer
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                x-kubernetes-int-or-string: true
               wakeTime:
                 description: WakeTime is when the last hibernation ended.
                 format: date-time

@@ -32,7 +32,7 @@ func (c *cluster) report(p *Plan, s step) {
 			status.Leader = m.name
 		}
 	}
-	status.Version, status.VolumeBytes, p.Quota = lowestVersion(status.Members), c.smallestVolume(), c.smallestQuota()
+	status.Version, status.VolumeSize, p.Quota = lowestVersion(status.Members), c.smallestVolume(), c.smallestQuota()
 	p.HealthyMembers, p.DesiredMembers = len(c.healthyVoters()), c.desiredCount()
 	status.ReadyMembers = fmt.Sprintf("%d/%d", p.HealthyMembers, p.DesiredMembers)
 	status.DesiredMembers, status.Disruption = int32(p.DesiredMembers), c.disruption

@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -37,8 +37,8 @@ func isGrowing(claim *Claim) bool {
 	return claim != nil && claim.Bound && !claim.Terminating && claim.CapacityBytes < claim.RequestedBytes
 }
 
-// smallestVolume returns status.volumeBytes. A learner is left out, because its new claim is expanded only once it is bound.
-func (c *cluster) smallestVolume() (smallest int64) {
+// smallestVolume returns status.volumeSize. A learner is left out, because its new claim is expanded only once it is bound.
+func (c *cluster) smallestVolume() (smallest *resource.Quantity) {
 	learner, joining := c.learner()
 	for i, slot := range c.Workload.Slots[:min(int(c.Desired), len(c.Workload.Slots))] {
 		claim := slot.Claim
@@ -49,7 +49,9 @@ func (c *cluster) smallestVolume() (smallest int64) {
 		if !claim.Resizing { // A driver whose volumes are directories never updates the capacity.
 			size = max(size, claim.RequestedBytes)
 		}
-		smallest = min(size, cmp.Or(smallest, size))
+		if smallest == nil || size < smallest.Value() {
+			smallest = resource.NewQuantity(size, resource.BinarySI)
+		}
 	}
 	return smallest
 }

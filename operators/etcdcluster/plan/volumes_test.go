@@ -31,7 +31,7 @@ func TestStatusHasTheSmallestVolume(t *testing.T) {
 				{PeerURL: names.PeerURL(1), Claim: &c.second},
 			},
 		}})
-		if got := p.Status.VolumeBytes; got != c.want {
+		if got := p.Status.VolumeSize.Value(); got != c.want {
 			t.Errorf("%s: got %d bytes, want %d", name, got, c.want)
 		}
 	}

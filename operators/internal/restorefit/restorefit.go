@@ -66,7 +66,9 @@ func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
 // ReadSpec sets the limits that etcd would be deployed with. The owner is the tenant of a tenant's etcd, or nil.
 func (l *Limits) ReadSpec(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluster) {
 	var args []string
-	l.BoundBytes = ec.Status.VolumeBytes
+	if size := ec.Status.VolumeSize; size != nil {
+		l.BoundBytes = size.Value()
+	}
 	if m := ec.Spec.Managed; m != nil {
 		l.VolumeBytes, l.EtcdVersion = m.Storage.Size.Value(), m.Version
 		args = etcdflags.Member{Version: m.Version, Extra: m.ExtraArgs}.Args()
@@ -78,7 +80,8 @@ func (l *Limits) ReadSpec(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluste
 }
 
 // ReadMembers replaces the limits of ReadSpec with the deployed ones. The StatefulSet may be nil.
-func (l *Limits) ReadMembers(members *appsv1.StatefulSet) {
+func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.StatefulSet) {
+	l.VolumeBytes = storage.Size.Value()
 	if members == nil {
 		return
 	}
