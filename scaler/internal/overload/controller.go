@@ -270,7 +270,7 @@ func (r *Reconciler) updateRecord(
 		var after *interval
 		after, err = r.measureLoad(ctx, o, t, rec.UID, afterSpan)
 		if after != nil {
-			recordEffect(status, after.load, o.now, o.settleTimeElapsed(rec))
+			o.recordEffect(rec, status, after.load)
 		}
 	}
 	if !equality.Semantic.DeepEqual(status, &rec.Status) {

@@ -156,10 +156,18 @@ func (c change) String() string {
 	return fmt.Sprintf("%s %.2f -> %.2f %s", c.name, c.of(c.before), c.of(c.after), c.symbol)
 }
 
+// limitsAnother reports whether another rule limits a client. Its requests are then rare and expensive, so the few seconds
+// before a rule can miss them, and the longer interval after it need not.
+func (o *observed) limitsAnother(r *v1alpha1.ScalingRecord) bool {
+	return slices.ContainsFunc(o.desiredRules(), func(other v1alpha1.APIGatewayRule) bool {
+		return other.Name != r.Spec.Rule.Name && other.Action == v1alpha1.ActionLimit
+	})
+}
+
 // recordEffect writes a rule's effect to the status. The rule helped if a CPU usage or etcd's traffic fell by 20% and
-// none rose. Memory is ignored, because Go releases it only minutes later. An outage lowers the load too, so if a pod
-// could not be scraped, the status is left for another measurement, unless this is the last attempt.
-func recordEffect(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, lastAttempt bool) {
+// none rose because of it. Memory is ignored, because Go releases it only minutes later. An outage lowers the load too, so if
+// a pod could not be scraped, the status is left for another measurement, until the rule has settled.
+func (o *observed) recordEffect(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad) {
 	before := &v1alpha1.ControlPlaneLoad{}
 	if s.Effect != nil && s.Effect.Before != nil {
 		before = s.Effect.Before
@@ -173,11 +181,11 @@ func recordEffect(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneL
 		change{"API server memory", gibibytes, before.APIServer.Memory, after.APIServer.Memory},
 		change{"etcd memory", gibibytes, before.Etcd.Memory, after.Etcd.Memory})
 	switch missing, firstRise := slices.ContainsFunc(rates, change.missingAfterRule), slices.IndexFunc(rates, change.rose); {
-	case missing && !lastAttempt:
+	case missing && !o.settleTimeElapsed(r):
 		return
 	case missing || !slices.ContainsFunc(rates, change.known):
 		s.Phase, s.Message = v1alpha1.PhaseDegraded, "the effect is unknown, because a pod restarted or could not be scraped"
-	case firstRise >= 0:
+	case firstRise >= 0 && !o.limitsAnother(r):
 		s.Phase, s.Message = v1alpha1.PhaseDegraded, rates[firstRise].name+" rose: "+figures
 	case slices.ContainsFunc(rates, change.fell):
 		s.Phase, s.Message = v1alpha1.PhaseVerified, figures
@@ -186,5 +194,5 @@ func recordEffect(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneL
 	}
 	s.Effect = &v1alpha1.RuleEffect{Before: before, After: after}
 	good := s.Phase == v1alpha1.PhaseVerified
-	s.Outcomes = []v1alpha1.Outcome{{Check: "early", At: metav1.NewTime(now), Good: good, Says: s.Message}}
+	s.Outcomes = []v1alpha1.Outcome{{Check: "early", At: metav1.NewTime(o.now), Good: good, Says: s.Message}}
 }
