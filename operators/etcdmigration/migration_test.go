@@ -29,6 +29,7 @@ func TestMigrations(t *testing.T) {
 	source, target := f.importCluster("still"), f.manageCluster("seeded")
 	put(t, source.Client(), "/a", "/b", "/a")
 	f.checkDryRunKeepsTheTarget(target)
+	f.checkVolumeThatWasNotExpanded()
 	cold := f.migrate("cold", "{source: {name: still}, target: {name: seeded}, mode: Cold, soak: 0s}")
 
 	old, next := f.importCluster("old"), f.importCluster("next")
@@ -93,6 +94,17 @@ func (f *fixture) checkDryRunKeepsTheTarget(target *etcdtest.Cluster) {
 	if got.Header.Revision != 1 {
 		f.t.Errorf("the dry run has changed the target: %v", got)
 	}
+}
+
+func (f *fixture) checkVolumeThatWasNotExpanded() {
+	setSize := func(size string) {
+		patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"volumeSize": `+size+`}}`))
+		must(f.t, f.Status().Patch(f.t.Context(), &v1alpha1.EtcdCluster{ObjectMeta: named("seeded")}, patch))
+	}
+	setSize(`"64Mi"`)
+	m := f.migrate("small", "{source: {name: still}, target: {name: seeded}, mode: Cold}")
+	f.await(m, v1alpha1.MigrationFailed, "a volume of EtcdCluster seeded has 64 MiB")
+	setSize("null")
 }
 
 func (f *fixture) checkRefusals() {

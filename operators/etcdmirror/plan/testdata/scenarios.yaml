@@ -162,6 +162,11 @@ cases:
   given: {source: {status: {members: [{dbSizeInUseBytes: 3221225472}]}}}
   want: Mirroring Stalled/DoesNotFit Run
   status: quota is 2048 MiB
+- name: a learner has outgrown a target whose volume was not expanded
+  with: [learner]
+  given: {source: {status: {members: [{dbSizeInUseBytes: 1073741824}]}}, target: {status: {volumeSize: 1Gi}}}
+  want: Mirroring Stalled/DoesNotFit Run
+  status: a volume has 1024 MiB and has not been expanded
 - name: a learner that has outgrown the target is not stopped for a promotion
   with: [learner, promote]
   given: {source: {status: {members: [{dbSizeInUseBytes: 3221225472}]}}}
