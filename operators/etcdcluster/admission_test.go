@@ -84,7 +84,11 @@ func testRejectedSuccessor(f *fixture) {
 	allowUpdates()
 	w.awaitRejection("a new PersistentVolumeClaim would be rejected", member, pod)
 
+	f.must(f.client.Delete(f.t.Context(), w.storageClass()))
 	f.patchStatus(quota, `{"hard":{"persistentvolumeclaims":"3"}}`) // The old claim makes room for the new one.
+	w.awaitRejection("StorageClass "+f.key.Namespace+" does not exist", member, pod)
+
+	f.create(w.storageClass())
 	f.await("the removal", func(ec *v1alpha1.EtcdCluster) bool { return ec.Status.ReadyMembers == "2/3" })
 	f.patchStatus(quota, `{"used":{"persistentvolumeclaims":"2"}}`) // No controller counts here.
 	f.awaitRest("the replacement", func(s v1alpha1.EtcdClusterStatus) bool {

@@ -13,7 +13,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	storagev1 "k8s.io/api/storage/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -219,8 +218,6 @@ func testTenant(f *fixture) {
 }
 
 func testVolumes(f *fixture) {
-	class := &storagev1.StorageClass{Name: f.key.Namespace, Provisioner: "example.org/disk"}
-	f.create(class)
 	w := f.startManaged(1)
 	c := w.etcd.Client(w.etcd.Members[0].ClientURL)
 	f.checkQuietAtRest(c)
@@ -241,7 +238,7 @@ func testVolumes(f *fixture) {
 
 	f.patch(f.cluster(), `{"spec":{"managed":{"storage":{"size":"10Gi"}}}}`)
 	f.awaitReason(v1alpha1.VolumesSizedCondition, plan.ExpansionRefusedReason, "must support resize")
-	f.patch(class, `{"allowVolumeExpansion":true}`)
+	f.patch(w.storageClass(), `{"allowVolumeExpansion":true}`)
 	f.patch(f.cluster(), `{"spec":{"managed":{"storage":{"size":"12Gi"}}}}`)
 	claim := &corev1.PersistentVolumeClaim{}
 	f.await("the expansion", func(ec *v1alpha1.EtcdCluster) bool {

@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,6 +56,7 @@ type run struct {
 
 func (f *fixture) newWorkload(names etcdnames.Cluster, labels map[string]string, replicas int32) *workload {
 	w := &workload{fixture: f, names: names, labels: labels, replicas: replicas}
+	w.must(client.IgnoreAlreadyExists(w.client.Create(w.t.Context(), w.storageClass())))
 	w.etcd = etcdtest.New(f.t, etcdtest.Options{TLS: true})
 	var hosts, peers []string
 	for i := range int32(len(w.runs)) {
@@ -91,6 +93,10 @@ func (w *workload) podSpec() corev1.PodSpec {
 	return corev1.PodSpec{NodeName: nodeName, Containers: []corev1.Container{{
 		Name: etcdnames.Container, Image: "etcd", EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: join}},
 	}}}
+}
+
+func (w *workload) storageClass() *storagev1.StorageClass {
+	return &storagev1.StorageClass{Name: w.names.Namespace, Provisioner: "example.org/disk"}
 }
 
 func (w *workload) newClaim(name string) *corev1.PersistentVolumeClaim {

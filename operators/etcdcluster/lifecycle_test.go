@@ -73,9 +73,9 @@ var lifeCycle = []struct {
 		s.patch(s.claim(0), `{"metadata": {"finalizers": null}}`)
 		s.awaitServing(3)
 	}},
-	{name: "bad flag", start: func(s *subject) {
+	{name: "bad flag", start: func(s *subject) { // etcd parses this value, and rejects it only when it starts.
 		s.kubelet.TakeStarted(s.names.Namespace)
-		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "many"}]}`)
+		s.configure(`{"extraArgs": [{"name": "auto-compaction-retention", "value": "soon"}]}`)
 	}, want: func(s *subject) {
 		s.awaitCondition(s.owner, v1alpha1.StalledCondition, v1alpha1.PreflightFailedReason)
 		if started := s.kubelet.TakeStarted(s.names.Namespace); len(started) > 0 {

@@ -71,6 +71,8 @@ func (r *Reconciler) tryClaim(ctx context.Context, s *state) (err error) {
 	case managed != nil:
 		name := workloadplan.Names(s.Cluster).ClaimName(0)
 		claim = new(etcdset.Claim(metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: name, Labels: workloadplan.Labels(s.Cluster)}, managed.Storage))
+	case s.tenant != nil && s.NoVolumes: // It may have no namespace yet.
+		return successor.CheckClass(ctx, r.Direct, new(etcdset.Claim(metav1.ObjectMeta{}, s.tenant.Spec.Etcd.Storage)))
 	}
 	if claim == nil {
 		return err
@@ -78,7 +80,7 @@ func (r *Reconciler) tryClaim(ctx context.Context, s *state) (err error) {
 	if err := r.Client.Create(ctx, claim, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("PersistentVolumeClaim %s is rejected: %w", claim.Name, err)
 	}
-	return nil
+	return successor.CheckClass(ctx, r.Direct, claim)
 }
 
 func (r *Reconciler) trySeed(ctx context.Context, s *state) error {

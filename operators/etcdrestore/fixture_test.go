@@ -66,6 +66,7 @@ func newFixture(t *testing.T, binary string, names etcdnames.Cluster) *fixture {
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, err)
 	f := &fixture{Client: c, t: t, names: names}
+	f.create(defaultClass())
 	f.etcd = etcdtest.New(t, etcdtest.Options{TLS: true})
 	f.member = f.etcd.NewMember(names.PodName(0))
 	f.node = &node{

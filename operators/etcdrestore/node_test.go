@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,11 +13,13 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
@@ -130,27 +133,36 @@ func (n *node) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	return n.client.Status().Update(ctx, pod)
 }
 
-// runPreflight runs the real etcd, which only parses its flags. A failure is reported as after its first restart.
+// runPreflight runs the real etcd until it is ready. A failure is reported as after its first restart.
 func (n *node) runPreflight(ctx context.Context, pod *corev1.Pod) error {
 	if len(pod.Status.ContainerStatuses) > 0 {
 		return nil
 	}
-	etcd := pod.Spec.Containers[0]
-	args := n.translate(etcd, nil, "$(POD_NAME)", pod.Name)
-	cmd := exec.CommandContext(ctx, etcdtest.Etcd(n.t, etcdtest.Version(n.t)), args...)
-	for _, variable := range etcd.Env {
-		cmd.Env = append(cmd.Env, variable.Name+"="+variable.Value)
-	}
+	etcd, metrics := pod.Spec.Containers[0], etcdtest.Address(n.t)
+	args := n.translate(etcd, map[string]string{etcdnames.DataVolume: n.t.TempDir()},
+		"127.0.0.1:2379", etcdtest.Address(n.t), "127.0.0.1:2380", etcdtest.Address(n.t), "0.0.0.0:2381", metrics)
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	go wait.UntilWithContext(running, func(context.Context) {
+		if response, err := http.Get("http://" + metrics + etcd.ReadinessProbe.HTTPGet.Path); err == nil {
+			response.Body.Close()
+			if response.StatusCode == http.StatusOK {
+				stop()
+			}
+		}
+	}, 100*time.Millisecond)
+	cmd := exec.CommandContext(running, etcdtest.Etcd(n.t, etcdtest.Version(n.t)), args...)
+	out, _ := cmd.CombinedOutput() // It ends with an error in either case.
 	status := corev1.ContainerStatus{Name: etcd.Name}
-	if out, err := cmd.CombinedOutput(); err != nil {
+	if running.Err() == nil {
 		status.RestartCount, status.State.Waiting = 1, &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
 			Reason: "Error", ExitCode: int32(cmd.ProcessState.ExitCode()), Message: string(out[max(0, len(out)-2048):]),
 		}
 	} else {
-		pod.Status.Phase = corev1.PodSucceeded
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 	}
-	pod.Status.ContainerStatuses = []corev1.ContainerStatus{status}
+	pod.Status.Phase, pod.Status.ContainerStatuses = corev1.PodRunning, []corev1.ContainerStatus{status}
 	return n.client.Status().Update(ctx, pod)
 }
 

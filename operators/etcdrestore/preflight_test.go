@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -37,6 +38,8 @@ func (f *fixture) checkInvalidSpec(owner client.Object, field string) {
 	f.dryRun("bad-flag", "WorkloadMissing", "has no flag --max-txn-op")
 	set(`{"extraArgs": [{"name": "max-txn-ops", "value": "many"}]}`)
 	f.dryRun("bad-value", "PreflightFailed", `invalid value "many" for flag -max-txn-ops`)
+	set(`{"extraArgs": [{"name": "auto-compaction-mode", "value": "never"}]}`)
+	f.dryRun("rejected-at-start", "PreflightFailed", "unknown auto-compaction-mode")
 	set(`{"extraArgs": null, "version": "v3.7.99"}`)
 	f.dryRun("no-image", "WorkloadMissing", "no image is configured for etcd v3.7.99")
 	set(`{` + version + `}`)
@@ -79,4 +82,17 @@ func (f *fixture) checkRebuildQuota() {
 		f.dryRun("no-"+string(name), v1alpha1.FailedCreateReason, "exceeded quota: rebuild, requested: "+string(name))
 	}
 	must(f.t, f.Delete(f.t.Context(), quota))
+}
+
+func defaultClass() *storagev1.StorageClass {
+	return &storagev1.StorageClass{
+		Name: "standard", Provisioner: "example.org/test", Annotations: map[string]string{"storageclass.kubernetes.io/is-default-class": "true"},
+	}
+}
+
+// checkStorageClass expects a dry run to fail if the first member would get no volume.
+func (f *fixture) checkStorageClass() {
+	must(f.t, f.Delete(f.t.Context(), defaultClass()))
+	f.dryRun("no-class", v1alpha1.FailedCreateReason, "no StorageClass is the default; create such a StorageClass")
+	f.create(defaultClass())
 }

@@ -107,9 +107,13 @@ func TestTenantIsRebuiltFromItsLastBackup(t *testing.T) {
 	}
 
 	rebuilt, from := "initialData: Restore\n  controlPlaneEndpoint: "+endpoint, fmt.Sprintf("backup: {storage: %s}", storage)
-	s.Apply(tenantManifest(tc, rebuilt+"\n  etcd: {extraArgs: [{name: max-txn-ops, value: many}]}"))
+	s.Apply(tenantManifest(tc, rebuilt+"\n  etcd: {storage: {class: elsewhere}}"))
+	e.startRestore("other-region", from+"\n  dryRun: true")
+	mustContain(t, "the dry run", awaitStalled(s, "etcdrestore/other-region", "FailedCreate"), "StorageClass elsewhere does not exist")
+	s.Kubectl("delete", "tenantcluster", tc.Name, "--timeout=5m")
+	s.Apply(tenantManifest(tc, rebuilt+"\n  etcd: {"+badFlag+"}"))
 	e.startRestore("typo", from+"\n  dryRun: true")
-	mustContain(t, "the dry run", awaitStalled(s, "etcdrestore/typo", "PreflightFailed"), `invalid value "many" for flag -max-txn-ops`)
+	mustContain(t, "the dry run", awaitStalled(s, "etcdrestore/typo", "PreflightFailed"), "soon")
 	s.Apply(tenantManifest(tc, rebuilt))
 	e.startRestore("dry-run", from+"\n  dryRun: true")
 	awaitCondition(s, "etcdrestore/dry-run", v1alpha1.ReadyCondition, metav1.ConditionTrue, "DryRunSucceeded")
@@ -196,8 +200,13 @@ func TestTenantRecoversFromNoSpace(t *testing.T) {
 	tc.CreateMarker("after-nospace")
 }
 
-// etcd parses this flag, so the preflight passes, but it refuses to start with it.
+// etcd parses this flag, but refuses to start with it.
 const badFlag = `"extraArgs":[{"name":"auto-compaction-retention","value":"soon"}]`
+
+// missingFile passes the preflight if the folder is a Secret of the member, which the preflight pod does not have.
+func missingFile(folder string) string {
+	return `"extraArgs":[{"name":"log-outputs","value":"` + folder + `/absent/log"}]`
+}
 
 func TestTenantRollsBackABadFlag(t *testing.T) {
 	t.Parallel()
@@ -205,8 +214,14 @@ func TestTenantRollsBackABadFlag(t *testing.T) {
 	tc := hosted.New(s, "typo", "")
 	e := etcdOf(tc)
 	tc.CreateMarker("probe")
+	pods := tc.Identities()
 	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+badFlag+`}}}`)
-	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "RolledBack"), "soon")
+	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "PreflightFailed"), "soon")
+	for pod := range strings.SplitSeq(pods, ";") {
+		mustContain(t, "the pods after the preflight", tc.Identities(), pod)
+	}
+	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+missingFile("/etc/metapilot/pki/etcd-server")+`}}}`)
+	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "RolledBack"), "absent/log")
 	e.awaitHealthy(1)
 	tc.AwaitMarker("probe")
 	e.patch("tenantcluster/typo", `{"spec":{"etcd":{"extraArgs":null}}}`)

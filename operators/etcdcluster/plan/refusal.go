@@ -40,7 +40,7 @@ func (c *cluster) whileRefused(s step) step {
 func (c *cluster) whileRejected(s step) step {
 	if since := c.History.RejectedSince; len(s.actions) > 0 && !s.Stalled && !since.IsZero() && c.hasElapsed(since, refusalTimeout) {
 		s.Stalled, s.Reason = true, ChangeRefusedReason
-		s.Message = fmt.Sprintf("admission blocks the next step (%s); change or repair the quota, policy or webhook", s.Message)
+		s.Message = fmt.Sprintf("the next step is blocked (%s); change or repair the quota, policy, webhook or StorageClass", s.Message)
 	}
 	return s
 }

@@ -233,7 +233,10 @@ func testRollout(t *testing.T, c *cluster) {
 	must(t, c.patch(`spec: {managed: {extraArgs: [{name: heartbeat-interval, value: "900"}]}}`))
 	c.await(plan.InvalidExtraArgsReason, "at least five heartbeats")
 	must(t, c.patch(`spec: {managed: {extraArgs: [{name: auto-compaction-mode, value: never}]}}`))
-	c.await(plan.RolledBackReason, "unknown auto-compaction-mode")
+	c.await(v1alpha1.PreflightFailedReason, "unknown auto-compaction-mode")
+	// The preflight pod lacks the member's files, so it leaves this flag out.
+	must(t, c.patch(`spec: {managed: {extraArgs: [{name: log-outputs, value: /etc/metapilot/pki/server/absent/log}]}}`))
+	c.await(plan.RolledBackReason, "absent/log")
 	must(t, c.patch(`spec: {managed: {extraArgs: null}}`))
 	c.await(plan.UpToDateReason, "")
 	for i := range int32(3) { // UpToDate does not wait for the member that was rolled back to start again.

@@ -174,6 +174,8 @@ func Refused(cause string) Problem {
 		remedy = "on OpenShift, install the chart with pods.fixedUserIDs=false"
 	case strings.Contains(cause, "no PriorityClass with name"), strings.Contains(cause, "pod rejected: RuntimeClass"):
 		remedy = "create that class, or correct its name in the placement"
+	case strings.Contains(cause, "would get no volume"):
+		remedy = "create such a StorageClass. A cluster that has no data yet can also be recreated with another storage.class"
 	}
 	return Problem{Reason: v1alpha1.FailedCreateReason, Message: Truncate(cause) + "; " + remedy}
 }

@@ -62,7 +62,7 @@ func forbidden(name string) string {
 	}[name]
 }
 
-// checkTiming repeats a check that etcd makes after it has handled --version, and that a preflight pod therefore misses.
+// checkTiming repeats a check of etcd, because Metapilot sets both flags, and its own value is easily overlooked.
 func checkTiming(heartbeat, election string) string {
 	const minHeartbeats, maxElection = 5, 50_000
 	h, heartbeatErr := strconv.ParseUint(heartbeat, 0, 32)

@@ -11,12 +11,10 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // Digest is a short hash of an API object.
@@ -65,7 +63,7 @@ type Preflight struct {
 	// Tries is the StartDigest of the template that it was made from.
 	Tries   string
 	Created time.Time
-	// Rejected is true if etcd has exited with an error, and Evicted if the node has ended the pod.
+	// Succeeded is true if etcd is ready, Rejected if it has exited with an error, and Evicted if the node has ended the pod.
 	Succeeded, Rejected, Evicted, Unschedulable bool
 }
 
@@ -77,8 +75,8 @@ func ReadPreflight(pod *corev1.Pod) *Preflight {
 	state, containers := ReadPod(pod), pod.Status.ContainerStatuses
 	return &Preflight{
 		Pod: state, Tries: pod.Annotations[startDigestAnnotation], Created: pod.CreationTimestamp.Time,
-		Succeeded: pod.Status.Phase == corev1.PodSucceeded, Evicted: pod.Status.Phase == corev1.PodFailed,
-		Rejected:      len(containers) > 0 && containers[0].RestartCount > 0 && !state.Running,
+		Succeeded: state.Ready, Evicted: nodefit.IsFinished(pod),
+		Rejected:      len(containers) > 0 && containers[0].RestartCount > 0 && !state.Ready,
 		Unschedulable: pod.Spec.NodeName == "" && len(pod.Status.Conditions) > 0,
 	}
 }
@@ -135,45 +133,4 @@ func (w Workload) preflightResult() Problem {
 		return Problem{ProgressingReason, preflightPending.Message + ", which has no node: " + pod.Problem}
 	}
 	return preflightPending
-}
-
-// requiredNodeLabels are those that the pod's required spread constraints need.
-func requiredNodeLabels(pod corev1.PodSpec) (all []corev1.NodeSelectorRequirement) {
-	for _, c := range pod.TopologySpreadConstraints {
-		if c.WhenUnsatisfiable == corev1.DoNotSchedule {
-			all = append(all, corev1.NodeSelectorRequirement{Key: c.TopologyKey, Operator: corev1.NodeSelectorOpExists})
-		}
-	}
-	return all
-}
-
-// PreflightPod runs a member's image with its flags and --version, which parses them all and exits without touching a
-// file. A member must stop before its replacement starts, so a rollout cannot find that out safely. The pod prefers the
-// node of one of the peers, whose replacement then finds the image already pulled.
-func PreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec, peers map[string]string) *corev1.Pod {
-	etcd := member.Containers[0]
-	pod := &corev1.Pod{APIVersion: "v1", Kind: "Pod", ObjectMeta: meta, Spec: corev1.PodSpec{
-		RestartPolicy: corev1.RestartPolicyOnFailure, TerminationGracePeriodSeconds: new(int64(1)),
-		AutomountServiceAccountToken: member.AutomountServiceAccountToken, EnableServiceLinks: member.EnableServiceLinks,
-		SecurityContext: member.SecurityContext,
-		Affinity: &corev1.Affinity{PodAffinity: &corev1.PodAffinity{
-			PreferredDuringSchedulingIgnoredDuringExecution: podspec.Preferences(peers, corev1.LabelHostname),
-		}},
-		Containers: []corev1.Container{{
-			Name: etcdnames.Container, Image: etcd.Image, ImagePullPolicy: etcd.ImagePullPolicy, Command: etcd.Command,
-			Args: append(slices.Clone(etcd.Args), "--version"), Env: etcd.Env, SecurityContext: etcd.SecurityContext,
-			TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
-			Resources: corev1.ResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("32Mi")},
-				Limits:   corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi")},
-			},
-		}},
-	}}
-	podspec.PlaceLike(&pod.Spec, member)
-	if labels := requiredNodeLabels(member); len(labels) > 0 {
-		pod.Spec.Affinity.NodeAffinity = &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{
-			NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: labels}},
-		}}
-	}
-	return pod
 }

@@ -28,9 +28,9 @@ const LearnerAnnotation = "metapilot.io/learner-id"
 // errPodRejected stands for the API server's error, of which podresize returns only the text.
 var errPodRejected = errors.New("a new pod would be rejected")
 
-// IsRejection reports whether admission has rejected a write, or could not decide on it because a webhook is down.
+// IsRejection reports whether admission has rejected a write or could not decide on it, or a claim would get no volume.
 func IsRejection(err error) bool {
-	return agentrun.IsRefused(err) || errors.Is(err, errPodRejected) || IsWebhookDown(err)
+	return agentrun.IsRefused(err) || errors.Is(err, errPodRejected) || errors.Is(err, ErrNoClass) || IsWebhookDown(err)
 }
 
 // IsWebhookDown reports whether a write has failed because the API server could not call a webhook.
@@ -133,6 +133,12 @@ func (c Checker) createClaim(ctx context.Context, ordinal int32) error {
 		err := client.IgnoreAlreadyExists(c.Client.Create(ctx, claim, client.DryRunAll))
 		if err != nil && !c.fitsWithoutOldClaim(ctx, err.Error()) {
 			return describe(err, "a new PersistentVolumeClaim would be rejected")
+		}
+		if old, _ := agentrun.Find[corev1.PersistentVolumeClaim](ctx, c.Direct, c.key(claim.Name)); old != nil { // It only narrows the check.
+			claim.Spec.VolumeName = old.Spec.VolumeName
+		}
+		if err := CheckClass(ctx, c.Direct, claim); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -81,7 +81,7 @@ func TestAMoveWhoseClusterIsStalledStallsTheDrain(t *testing.T) {
 	w.AddBudget("etcd", pods[0], 3, 2)
 	serving := ec.Status.Conditions
 	ec.Status.Conditions = append(serving, metav1.Condition{
-		Type: v1alpha1.StalledCondition, Status: metav1.ConditionTrue, Message: "admission blocks the next step",
+		Type: v1alpha1.StalledCondition, Status: metav1.ConditionTrue, Message: "the next step is blocked",
 	})
 	op := w.drain("a1")
 	want := func(state string, blocked int32) {
@@ -94,7 +94,7 @@ func TestAMoveWhoseClusterIsStalledStallsTheDrain(t *testing.T) {
 	want("Draining/Draining", 0) // The cause may be one that does not affect the move.
 	w.now = w.now.Add(2 * time.Minute)
 	want("Draining/EtcdUnavailable", 1)
-	if m := op.Status.Plan.Pods[0]; !strings.Contains(m.Message, "admission blocks the next step") {
+	if m := op.Status.Plan.Pods[0]; !strings.Contains(m.Message, "the next step is blocked") {
 		t.Errorf("the plan has %+v", m)
 	}
 	pods[0].Spec.NodeName, pods[0].Status = "b2", corev1.PodStatus{} // Its replacement does not start.

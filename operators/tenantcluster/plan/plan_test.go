@@ -247,7 +247,7 @@ func describeSteps(p Plan) (out string) {
 	if p.Preflight != nil {
 		_, updated := templatesOf(p)[Etcd]
 		c := p.Preflight.Pod.Spec.Containers[0]
-		out += fmt.Sprintf("preflight %s %s create=%t updateStatefulSet=%t\n", c.Image, c.Args[len(c.Args)-1], p.Preflight.Create, updated)
+		out += fmt.Sprintf("preflight %s create=%t updateStatefulSet=%t\n", c.Image, p.Preflight.Create, updated)
 	}
 	if p.Restart != nil {
 		out += "restart " + p.Restart.Pod + "\n"

@@ -93,7 +93,7 @@ func workloadOf(o Observed, e datastore.Etcd, s etcdset.Spec) etcdset.Workload {
 		p := o.Preflights[0]
 		w.Preflight = &etcdset.Preflight{
 			Pod: memberPod(p), Tries: strings.TrimPrefix(p.Name, preflightPrefix), Created: p.Since,
-			Succeeded: p.Completed, Evicted: p.Finished && !p.Completed, Rejected: p.LastExit.Code != 0,
+			Succeeded: p.Ready || p.Completed, Evicted: p.Finished && !p.Completed, Rejected: p.LastExit.Code != 0,
 		}
 		w.Preflight.Terminating, w.Preflight.Failing = p.Terminating, strings.Contains(p.Waiting, "Image")
 		w.Preflight.Problem = cmp.Or(p.Why, p.LastExit.String())

@@ -63,7 +63,7 @@ func running(version string) Observed {
 // passPreflight decides after the preflight pod, if one is needed, has succeeded.
 func passPreflight(o Observed, c Config) Plan {
 	if o.Preflight = applied[*corev1.Pod](Decide(o, c)); o.Preflight != nil {
-		o.Preflight.Status.Phase = corev1.PodSucceeded
+		o.Preflight.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 	}
 	return Decide(o, c)
 }

@@ -99,10 +99,9 @@ func (in Planner) wantedCheckPods() (pods []*corev1.Pod) {
 }
 
 func checkPod(t *v1alpha1.TenantCluster, component string, spec corev1.PodSpec) *corev1.Pod {
-	pod := etcdset.PreflightPod(tenant.Meta(t, "", ""), spec, nil)
+	pod := etcdset.CheckPod(tenant.Meta(t, "", ""), spec)
 	container := &pod.Spec.Containers[0]
-	container.Name, container.Resources = component, checkPodSize.Requirements()
-	pod.Spec.Affinity.PodAffinity = nil
+	container.Resources = checkPodSize.Requirements()
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %v %v", container.Image, container.Args, spec.ImagePullSecrets,
 		spec.NodeSelector, len(spec.Tolerations)))
 	pod.Name = fmt.Sprintf("upgrade-check-%s-%x", component, sum[:4])
