@@ -28,14 +28,19 @@ const webhookGrace = time.Minute
 
 // observeAdmission makes the writes that follow the lock as dry runs. The members are not stopped unless all would pass.
 func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
-	// A dry run checks before its own pods count against a quota.
-	hasPods := s.Restore.Spec.DryRun && cmp.Or(s.seedPod, s.preparePod, s.preflightPod) != nil
-	if hasPods || !s.isVerifyingData() {
+	// Until a dry run has verified the backup, quotas are used as in the real restore. Its later pods would count on top.
+	isPastPrepare := s.Prepare.Finished || s.Restore.Status.Hash != "" || cmp.Or(s.seedPod, s.preflightPod) != nil
+	if s.Restore.Spec.DryRun && isPastPrepare || !s.isVerifyingData() {
 		return nil
 	}
-	tries := []func(context.Context, *state) error{r.tryPreflight, r.tryClaim}
+	tries := []func(context.Context, *state) error{r.tryClaim}
+	if s.preparePod == nil {
+		tries = append(tries, r.tryPreflight)
+	}
 	if s.workload != nil {
 		s.SeedRefused, tries = cmp.Or(s.SeedRefused, r.Config.Problem()), append(tries, r.trySeed, r.tryStop, r.tryRestart)
+	} else if s.Cluster.Spec.Managed != nil && s.preparePod != nil {
+		tries = append(tries, r.trySeed)
 	}
 	if s.SeedRefused.Reason != "" {
 		return nil

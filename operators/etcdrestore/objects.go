@@ -92,8 +92,13 @@ func (s *state) seedName() string {
 
 func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *corev1.Pod {
 	spec := s.Restore.Spec
-	pod := agentrun.NewPod(r.Config, spec.MemoryLimit)
-	placeLike(pod, s.workload.Spec.Template.Spec)
+	pod, member := agentrun.NewPod(r.Config, spec.MemoryLimit), corev1.PodSpec{}
+	if s.workload != nil {
+		member = s.workload.Spec.Template.Spec
+	} else { // Only for the admission check.
+		podspec.Place(s.placement, &member)
+	}
+	placeLike(pod, member)
 	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.Names.ClaimName(ordinal)}
 	pod.Mount(etcdnames.DataVolume, etcdnames.MountPath, spec.DryRun, corev1.VolumeSource{PersistentVolumeClaim: claim})
 	options := agentapi.SeedOptions{
@@ -117,7 +122,7 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 	pod.SetArgs(options.Args())
 	meta := s.meta(s.Names.Namespace, s.seedName(), seedRole)
 	meta.Annotations[sourceAnnotation] = s.sourceUID()
-	agentrun.RecordPlacement(&meta, s.workload.Spec.Template.Spec)
+	agentrun.RecordPlacement(&meta, member)
 	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}
 }
 

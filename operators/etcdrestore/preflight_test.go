@@ -71,8 +71,9 @@ func (f *fixture) checkTenantImage(tenant client.Object) {
 	f.dryRun("rejected-spec", "PreflightFailed", "has no flag --max-txn-op")
 }
 
-// checkRebuildQuota leaves no room for the claim, and then none for a member, of a standalone cluster without a StatefulSet.
-func (f *fixture) checkRebuildQuota() {
+// checkRebuildQuota leaves a standalone cluster without a StatefulSet no room for the claim, then none for a member, and then
+// none for the seed pod beside the prepare pod.
+func (f *fixture) checkRebuildQuota(backup *v1alpha1.EtcdBackup) {
 	quota := &corev1.ResourceQuota{ObjectMeta: meta(fleet, "rebuild")}
 	f.create(quota)
 	for _, name := range []corev1.ResourceName{corev1.ResourcePersistentVolumeClaims, corev1.ResourceMemory} {
@@ -80,6 +81,15 @@ func (f *fixture) checkRebuildQuota() {
 		quota.Status.Used = quota.Status.Hard
 		must(f.t, f.Status().Update(f.t.Context(), quota))
 		f.dryRun("no-"+string(name), v1alpha1.FailedCreateReason, "exceeded quota: rebuild, requested: "+string(name))
+	}
+	quota.Status.Hard = corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}
+	quota.Status.Used = corev1.ResourceList{corev1.ResourcePods: resource.MustParse("0")}
+	must(f.t, f.Status().Update(f.t.Context(), quota))
+	f.mu.Lock() // The prepare pod stays pending, as it does for a moment on a real node.
+	defer f.mu.Unlock()
+	restore := f.request("one-pod", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}, DryRun: true})
+	if got := f.finish(restore, v1alpha1.FailedCreateReason); !strings.Contains(got, "pod "+clusterName+"-seed") {
+		f.t.Errorf("the dry run reports %q, want the seed pod", got)
 	}
 	must(f.t, f.Delete(f.t.Context(), quota))
 }

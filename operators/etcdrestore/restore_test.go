@@ -309,7 +309,7 @@ func (f *fixture) checkRebuild(backup *v1alpha1.EtcdBackup) {
 	f.patch(f.cluster(), `{"spec": {"managed": {"extraArgs": [{"name": "quota-backend-bytes", "value": "4096"}]}}}`)
 	f.finish(f.request("small", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}, DryRun: true}), "DoesNotFit")
 	f.checkInvalidSpec(f.cluster(), "managed")
-	f.checkRebuildQuota()
+	f.checkRebuildQuota(backup)
 	f.checkStorageClass()
 	restore := f.request("rebuild", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}})
 	if got := f.secret(fleet, f.names.ClientCASecret()); !bytes.Equal(got.Data["tls.key"], f.etcd.CA.Key) {

@@ -48,6 +48,9 @@ func Decide(o Observed) Plan {
 		d.status.PhaseStartTime = &now
 	}
 	d.status.Phase, d.plan.Conditions, d.plan.Recheck = result.Phase, result.Conditions, result.Recheck
+	if d.spec.DryRun && slices.Contains(d.plan.Actions, Action{Verb: CreatePrepare}) {
+		d.plan.Recheck = time.Millisecond // Quotas have to be checked while that pod counts, and it may be done in a second.
+	}
 	d.status.StartTime = cmp.Or(d.status.StartTime, &now)
 	if phase.Finished(result.Phase) {
 		d.status.CompletionTime = &now
