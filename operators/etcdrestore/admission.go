@@ -76,7 +76,7 @@ func (r *Reconciler) tryClaim(ctx context.Context, s *state) (err error) {
 	case managed != nil:
 		name := workloadplan.Names(s.Cluster).ClaimName(0)
 		claim = new(etcdset.Claim(metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: name, Labels: workloadplan.Labels(s.Cluster)}, managed.Storage))
-	case s.tenant != nil && s.NoVolumes: // It may have no namespace yet.
+	case s.tenant != nil && (s.NoVolumes || s.tenant.Status.Namespace == ""): // Admission cannot be asked without a namespace.
 		return successor.CheckClass(ctx, r.Direct, new(etcdset.Claim(metav1.ObjectMeta{}, s.tenant.Spec.Etcd.Storage)))
 	}
 	if claim == nil {
