@@ -31,7 +31,7 @@ GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
 TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 2))) -timeout 30m
 # The tests, their API servers and the linker have small heaps. Collecting them less often saves a quarter of the CPU time.
-test test-race test-etcd-3.7 compat sim-seeds sim-large: export GOGC ?= 400
+test test-race test-etcd-3.5 test-etcd-3.7 compat sim-seeds sim-large: export GOGC ?= 400
 # make test-race runs every package of this module but these. List them one by one, so that a new package is covered.
 # Checks of the repository, whose work is done by the compiler or by other programs.
 NO_RACE := hack/compat hack/doccheck internal/archtest
@@ -92,6 +92,11 @@ test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheu
 .PHONY: test-etcd-3.7
 test-etcd-3.7: seed assets bin/gotestsum ## The tests of the etcd agent, gateway and controllers on etcd 3.7
 	METAPILOT_ETCD=3.7 $(GOTESTSUM) -- $(TEST_FLAGS) ./cmd/etcd-agent ./etcdagent/... ./gateway/etcd/... ./internal/etcd/... ./operators/etcd...
+
+.PHONY: test-etcd-3.5
+test-etcd-3.5: seed assets bin/gotestsum ## The life cycle of a standalone cluster on etcd 3.5, which tenants cannot run
+	cd e2e/components/etcd && go build -modfile=v3.5.mod -o $(CURDIR)/bin/assets/etcd-3.5 go.etcd.io/etcd/server/v3
+	METAPILOT_ETCD=3.5 $(GOTESTSUM) -- -run '^TestLifeCycle$$' $(TEST_FLAGS) ./operators/etcdcluster
 
 .PHONY: test-etcd-clients
 test-etcd-clients: assets bin/patroni ## Kubernetes' etcd3 storage tests and Patroni through the etcd gateway

@@ -186,6 +186,9 @@ func TestLifeCycle(t *testing.T) {
 		newSubject("dedicated", "prod-events", "etcd", tenant),
 		newSubject("standalone", "db", "managed", &v1alpha1.EtcdCluster{ObjectMeta: inFleet("db")}),
 	}
+	if etcdtest.Version(t) == etcdtest.Release35 {
+		all = slices.DeleteFunc(all, func(s *subject) bool { return s.owner == tenant })
+	}
 	for _, scenario := range lifeCycle {
 		subjects := slices.DeleteFunc(slices.Clone(all), func(s *subject) bool { return scenario.tenantOnly && s.owner != tenant })
 		for _, s := range subjects {

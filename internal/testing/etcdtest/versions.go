@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,16 +13,20 @@ import (
 // Versions are the releases that make assets builds. The first is the default.
 var Versions = []string{etcdnames.Release36, etcdnames.Release37}
 
+// Release35 is the oldest release that a standalone cluster can run. Only make test-etcd-3.5 builds it.
+const Release35 = "v3.5.32"
+
 // Version returns the release for tests that name none. METAPILOT_ETCD selects it by its minor version, such as 3.7.
 func Version(t testing.TB) string {
 	t.Helper()
 	selected := os.Getenv("METAPILOT_ETCD")
-	for _, version := range Versions {
+	all := slices.Concat(Versions, []string{Release35})
+	for _, version := range all {
 		if selected == "" || selected == Series(version) {
 			return version
 		}
 	}
-	t.Fatalf("METAPILOT_ETCD is %q; use the minor version of one of %v", selected, Versions)
+	t.Fatalf("METAPILOT_ETCD is %q; use the minor version of one of %v", selected, all)
 	return ""
 }
 
