@@ -111,6 +111,7 @@ func (r *Reconciler) desiredPod(ctx context.Context, s *state, c tenantplan.Conf
 }
 
 func (s *state) setPreflight(namespace string, member corev1.PodSpec, size corev1.ResourceRequirements) {
+	member.Volumes = nil // The certificates and files may not exist before the restore.
 	pod := etcdset.PreflightPod(s.meta(namespace, preflightName(s.Restore), preflightRole), member, nil)
 	pod.Labels[agentrun.NameLabel] = "etcd-preflight" // With the agents' name, NetworkPolicies would let it reach etcd.
 	pod.Spec.Containers[0].Resources = size

@@ -58,8 +58,8 @@ func TestStandaloneClusterIsMaintained(t *testing.T) {
 	const goodFlag = "--snapshot-count=5000"
 	e.patch(e.object(), `{"spec":{"managed":{"extraArgs":[{"name":"snapshot-count","value":"5000"}]}}}`)
 	e.awaitFlag(goodFlag)
-	e.patch(e.object(), `{"spec":{"managed":{`+missingFile("/etc/metapilot/pki/server")+`}}}`)
-	mustContain(t, "the cause", awaitStalled(e.Scenario, e.object(), "RolledBack"), "absent/log")
+	e.patch(e.object(), `{"spec":{"managed":{`+e.blockLogFile(3)+`}}}`)
+	mustContain(t, "the cause", awaitStalled(e.Scenario, e.object(), "RolledBack"), "is a directory")
 	e.awaitFlag(goodFlag)
 	e.patch(e.object(), `{"spec":{"managed":{"extraArgs":[{"name":"snapshot-count","value":"5000"}]}}}`)
 	status := e.awaitHealthy(3)

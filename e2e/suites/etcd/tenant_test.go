@@ -3,6 +3,8 @@ package etcd
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // The only volume is lost while the operator is down. etcd does not start empty, and a restore to an earlier revision
@@ -203,9 +206,15 @@ func TestTenantRecoversFromNoSpace(t *testing.T) {
 // etcd parses this flag, but refuses to start with it.
 const badFlag = `"extraArgs":[{"name":"auto-compaction-retention","value":"soon"}]`
 
-// missingFile passes the preflight if the folder is a Secret of the member, which the preflight pod does not have.
-func missingFile(folder string) string {
-	return `"extraArgs":[{"name":"log-outputs","value":"` + folder + `/absent/log"}]`
+// blockLogFile returns a flag that passes the preflight, but names a folder on the members' volumes.
+func (e etcd) blockLogFile(members int) string {
+	for i := range members {
+		node, volume := e.volume(i)
+		if err := os.Mkdir(filepath.Join(e.Cluster.VolumeFolder(node), volume, "etcd.log"), 0o755); err != nil {
+			e.Fatal(err)
+		}
+	}
+	return `"extraArgs":[{"name":"log-outputs","value":"/var/lib/etcd/etcd.log"}]`
 }
 
 func TestTenantRollsBackABadFlag(t *testing.T) {
@@ -217,11 +226,27 @@ func TestTenantRollsBackABadFlag(t *testing.T) {
 	pods := tc.Identities()
 	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+badFlag+`}}}`)
 	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "PreflightFailed"), "soon")
+	// Correcting a file repeats the preflight, although the flags stay.
+	const key = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: jwt}\ndata: {key: %q}"
+	s.Apply(fmt.Sprintf(key, "no key"))
+	e.patch("tenantcluster/typo", `{"spec":{"etcd":{"files":[{"path":"/etc/jwt.key","configMap":{"name":"jwt","key":"key"}}],
+		"extraArgs":[{"name":"auth-token","value":"jwt,priv-key=/etc/jwt.key,sign-method=ES256"}]}}}`)
+	s.Eventually("the preflight has read the file", limit, func(context.Context) (bool, string) {
+		message := tc.Get(`{.status.conditions[?(@.type=="Stalled")].message}`)
+		return strings.Contains(message, "PEM"), message
+	})
 	for pod := range strings.SplitSeq(pods, ";") {
 		mustContain(t, "the pods after the preflight", tc.Identities(), pod)
 	}
-	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+missingFile("/etc/metapilot/pki/etcd-server")+`}}}`)
-	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "RolledBack"), "absent/log")
+	pair, err := pki.NewSigningKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Apply(fmt.Sprintf(key, pair.Key))
+	tc.AwaitReady()
+
+	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+e.blockLogFile(1)+`}}}`)
+	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "RolledBack"), "is a directory")
 	e.awaitHealthy(1)
 	tc.AwaitMarker("probe")
 	e.patch("tenantcluster/typo", `{"spec":{"etcd":{"extraArgs":null}}}`)

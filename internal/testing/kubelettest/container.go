@@ -58,7 +58,7 @@ var listenFlag = regexp.MustCompile(`^(.*(?:=|//))(?:0\.0\.0\.0)?:(\d+)$`)
 // onLoopback translates a flag that listens on all of the pod's addresses, or with which etcd listens on the pod's loopback.
 func (k *Kubelet) onLoopback(pod *corev1.Pod, arg string) string {
 	if isEtcd(pod) {
-		arg = strings.Replace(arg, "http://127.0.0.1:", "http://0.0.0.0:", 1)
+		arg = strings.Replace(arg, "//127.0.0.1:", "//0.0.0.0:", 1)
 	}
 	match := listenFlag.FindStringSubmatch(arg)
 	if match == nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -224,6 +226,17 @@ func TestWorkload(t *testing.T) {
 	t.Run("renewal", func(t *testing.T) { testRenewal(t, s.newCluster(t)) })
 }
 
+// blockLogFile puts a folder named etcd.log on the members' volumes, which a preflight pod does not see.
+func (c *cluster) blockLogFile() {
+	var volumes corev1.PersistentVolumeList
+	must(c.t, c.client.List(c.t.Context(), &volumes))
+	for _, v := range volumes.Items {
+		if v.Spec.ClaimRef.Namespace == c.names.Namespace {
+			must(c.t, os.Mkdir(filepath.Join(v.Spec.HostPath.Path, "etcd.log"), 0o700))
+		}
+	}
+}
+
 func testRollout(t *testing.T, c *cluster) {
 	c.create(3)
 	c.await(plan.UpToDateReason, "")
@@ -234,9 +247,12 @@ func testRollout(t *testing.T, c *cluster) {
 	c.await(plan.InvalidExtraArgsReason, "at least five heartbeats")
 	must(t, c.patch(`spec: {managed: {extraArgs: [{name: auto-compaction-mode, value: never}]}}`))
 	c.await(v1alpha1.PreflightFailedReason, "unknown auto-compaction-mode")
-	// The preflight pod lacks the member's files, so it leaves this flag out.
-	must(t, c.patch(`spec: {managed: {extraArgs: [{name: log-outputs, value: /etc/metapilot/pki/server/absent/log}]}}`))
-	c.await(plan.RolledBackReason, "absent/log")
+	must(t, c.patch(`spec: {managed: {extraArgs: [{name: log-outputs, value: /var/lib/etcd/other.log},
+    {name: auth-token, value: "jwt,priv-key=/etc/metapilot/pki/server/tls.key,sign-method=RS256"}]}}`))
+	c.await(v1alpha1.PreflightFailedReason, "private key")
+	c.blockLogFile()
+	must(t, c.patch(`spec: {managed: {extraArgs: [{name: log-outputs, value: /var/lib/etcd/etcd.log}]}}`))
+	c.await(plan.RolledBackReason, "is a directory")
 	must(t, c.patch(`spec: {managed: {extraArgs: null}}`))
 	c.await(plan.UpToDateReason, "")
 	for i := range int32(3) { // UpToDate does not wait for the member that was rolled back to start again.

@@ -21,7 +21,7 @@ func (m Member) Check() string {
 		}
 	}
 	flags := m.flags()
-	return checkTiming(flags["heartbeat-interval"], flags["election-timeout"])
+	return cmp.Or(checkTiming(flags["heartbeat-interval"], flags["election-timeout"]), checkCiphers(flags["cipher-suites"], flags["tls-max-version"]))
 }
 
 func (m Member) checkArg(arg v1alpha1.Arg) string {
@@ -72,4 +72,13 @@ func checkTiming(heartbeat, election string) string {
 	}
 	return fmt.Sprintf("--election-timeout is %d ms and --heartbeat-interval %d ms; the heartbeat must be positive, and the "+
 		"timeout at least five heartbeats and at most %d ms", e, h, maxElection)
+}
+
+// checkCiphers finds a list with which a member would be ready, but complete no TLS handshake. TLS 1.3 ignores the list.
+func checkCiphers(suites, maxVersion string) string {
+	if suites == "" || maxVersion != "TLS1.2" || strings.Contains(suites, "_ECDSA_") {
+		return ""
+	}
+	return "--cipher-suites has none for the members' ECDSA certificates, so no client could connect with TLS 1.2; add one, " +
+		"such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 }

@@ -63,3 +63,13 @@ func TestCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestCipherSuitesMustFitTheCertificates(t *testing.T) {
+	const rsa, ecdsa = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
+	for flags, refused := range map[[2]string]bool{{rsa, "TLS1.2"}: true, {rsa, "TLS1.3"}: false, {rsa + "," + ecdsa, "TLS1.2"}: false} {
+		extra := []v1alpha1.Arg{{Name: "cipher-suites", Value: flags[0]}, {Name: "tls-max-version", Value: flags[1]}}
+		if got := (Member{Version: etcdnames.Release36, Extra: extra}).Check(); (got != "") != refused {
+			t.Errorf("%v: got %q", flags, got)
+		}
+	}
+}

@@ -61,7 +61,9 @@ const startDigestAnnotation = "metapilot.io/start-digest"
 type Preflight struct {
 	Pod
 	// Tries is the StartDigest of the template that it was made from.
-	Tries   string
+	Tries string
+	// Secrets are those that it mounts. The name of a tenant's files changes with their content.
+	Secrets []string
 	Created time.Time
 	// Succeeded is true if etcd is ready, Rejected if it has exited with an error, and Evicted if the node has ended the pod.
 	Succeeded, Rejected, Evicted, Unschedulable bool
@@ -74,11 +76,25 @@ func ReadPreflight(pod *corev1.Pod) *Preflight {
 	}
 	state, containers := ReadPod(pod), pod.Status.ContainerStatuses
 	return &Preflight{
-		Pod: state, Tries: pod.Annotations[startDigestAnnotation], Created: pod.CreationTimestamp.Time,
+		Pod: state, Tries: pod.Annotations[startDigestAnnotation], Secrets: secretNames(pod.Spec), Created: pod.CreationTimestamp.Time,
 		Succeeded: state.Ready, Evicted: nodefit.IsFinished(pod),
 		Rejected:      len(containers) > 0 && containers[0].RestartCount > 0 && !state.Ready,
 		Unschedulable: pod.Spec.NodeName == "" && len(pod.Status.Conditions) > 0,
 	}
+}
+
+func secretNames(pod corev1.PodSpec) (names []string) {
+	for _, v := range pod.Volumes {
+		if v.Secret != nil {
+			names = append(names, v.Secret.SecretName)
+		}
+	}
+	return names
+}
+
+func (p *Preflight) tries(member corev1.PodSpec) bool {
+	isOutdated := func(secret string) bool { return !slices.Contains(secretNames(member), secret) }
+	return p.Tries == StartDigest(member) && !slices.ContainsFunc(p.Secrets, isOutdated)
 }
 
 // HasFailed reports whether members with the pod's image, flags and placement would not start.
@@ -98,7 +114,7 @@ func (p *Plan) preflight(w Workload) Problem {
 	desired, pod := w.Spec.Template, w.Preflight
 	required := desired != nil && w.needsPreflight(*desired)
 	obsolete := pod != nil &&
-		(!required || pod.Tries != StartDigest(desired.Spec) || pod.Evicted && w.Now.Sub(pod.Created) >= failureGrace)
+		(!required || !pod.tries(desired.Spec) || pod.Evicted && w.Now.Sub(pod.Created) >= failureGrace)
 	if obsolete {
 		p.Remove = append(p.Remove, &corev1.Pod{Namespace: w.Spec.Meta.Namespace, Name: pod.Name})
 	}

@@ -15,8 +15,8 @@ import (
 
 // PreflightPod starts an empty etcd of one member with a member's image, flags and placement, and is ready if that works.
 // A member must stop before its replacement starts, so a rollout cannot find that out safely. The member's writable
-// volumes are empty in the pod, and the others, which hold its certificates and files, are missing. The pod prefers the node of
-// one of the peers, whose replacement then finds the image already pulled.
+// volumes are empty in the pod. If the member has no volumes for its certificates and files, the pod does without. It prefers
+// the node of one of the peers, whose replacement then finds the image already pulled.
 func PreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec, peers map[string]string) *corev1.Pod {
 	pod := CheckPod(meta, member)
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, "cluster-autoscaler.kubernetes.io/safe-to-evict", "true") // despite the emptyDir
@@ -28,10 +28,17 @@ func PreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec, peers map[strin
 	etcd := &pod.Spec.Containers[0]
 	var missing []string
 	for _, mount := range member.Containers[0].VolumeMounts {
-		if mount.ReadOnly {
+		isMounted := func(v corev1.Volume) bool { return v.Name == mount.Name }
+		volume := podspec.EmptyDir(mount.Name)
+		if i := slices.IndexFunc(member.Volumes, isMounted); mount.ReadOnly && i >= 0 {
+			volume = member.Volumes[i]
+		} else if mount.ReadOnly {
 			missing = append(missing, mount.MountPath)
-		} else {
-			podspec.Mount(&pod.Spec, etcd, podspec.EmptyDir(mount.Name), mount.MountPath)
+			continue
+		}
+		etcd.VolumeMounts = append(etcd.VolumeMounts, mount)
+		if !slices.ContainsFunc(pod.Spec.Volumes, isMounted) {
+			pod.Spec.Volumes = append(pod.Spec.Volumes, volume)
 		}
 	}
 	etcd.Args = etcdflags.Preflight(member.Containers[0].Args, missing)

@@ -25,14 +25,33 @@ func TestPreflightPodCannotReachTheClusterOrItsData(t *testing.T) {
 	podspec.Mount(&member, &etcd, podspec.EmptyDir("tmp"), "/tmp")
 	member.Containers = []corev1.Container{etcd}
 
-	pod := PreflightPod(metav1.ObjectMeta{}, member, nil).Spec
-	args := strings.Join(pod.Containers[0].Args, " ")
-	for text, want := range map[string]bool{"/pki": false, ".svc": false, "0.0.0.0:2379": false, "0.0.0.0:2380": false, "/tmp/log": true} {
-		if strings.Contains(args, text) != want {
-			t.Errorf("has %q: want %t in %s", text, want, args)
+	for _, withFiles := range []bool{true, false} {
+		if !withFiles {
+			member.Volumes = nil
+		}
+		pod := PreflightPod(metav1.ObjectMeta{}, member, nil).Spec
+		args := strings.Join(pod.Containers[0].Args, " ")
+		for text, want := range map[string]bool{"/pki": withFiles, ".svc": false, "0.0.0.0:2379": false, "0.0.0.0:2380": false, "/tmp/log": true} {
+			if strings.Contains(args, text) != want {
+				t.Errorf("has %q: want %t in %s", text, want, args)
+			}
+		}
+		isEmptyData := func(v corev1.Volume) bool { return v.Name == etcdnames.DataVolume && v.EmptyDir != nil }
+		if !slices.ContainsFunc(pod.Volumes, isEmptyData) || (len(secretNames(pod)) == 2) != withFiles {
+			t.Errorf("with files: %t: got the volumes %v", withFiles, pod.Volumes)
 		}
 	}
-	if len(pod.Volumes) != 2 || slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool { return v.EmptyDir == nil }) {
-		t.Errorf("got the volumes %v, want emptyDirs for the data and /tmp", pod.Volumes)
+}
+
+func TestPreflightIsRepeatedWithACorrectedFile(t *testing.T) {
+	withFiles := func(secret string) corev1.PodSpec {
+		member, etcd := corev1.PodSpec{}, Container("etcd", nil, v1alpha1.Resources{})
+		podspec.Mount(&member, &etcd, podspec.SecretVolume("files", secret), "/etc/key")
+		member.Containers = []corev1.Container{etcd}
+		return member
+	}
+	meta := metav1.ObjectMeta{Annotations: map[string]string{startDigestAnnotation: StartDigest(withFiles("bad"))}}
+	if pod := ReadPreflight(PreflightPod(meta, withFiles("bad"), nil)); !pod.tries(withFiles("bad")) || pod.tries(withFiles("good")) {
+		t.Errorf("a pod with the Secrets %v must stand for no others", pod.Secrets)
 	}
 }
