@@ -28,9 +28,7 @@ const webhookGrace = time.Minute
 
 // observeAdmission makes the writes that follow the lock as dry runs. The members are not stopped unless all would pass.
 func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
-	// Until a dry run has verified the backup, quotas are used as in the real restore. Its later pods would count on top.
-	isPastPrepare := s.Prepare.Finished || s.Restore.Status.Hash != "" || cmp.Or(s.seedPod, s.preflightPod) != nil
-	if s.Restore.Spec.DryRun && isPastPrepare || !s.isVerifyingData() {
+	if s.hasLaterPods() || !s.isVerifyingData() {
 		return nil
 	}
 	tries := []func(context.Context, *state) error{r.tryClaim}
@@ -57,6 +55,12 @@ func (r *Reconciler) observeAdmission(ctx context.Context, s *state) error {
 		}
 	}
 	return nil
+}
+
+// hasLaterPods reports whether a dry run may have pods that the real restore would not have, and that count against a quota.
+// Until the backup is verified, it has only the prepare pod, like the real one.
+func (s *state) hasLaterPods() bool {
+	return s.Restore.Spec.DryRun && (s.Prepare.Finished || s.Restore.Status.Hash != "" || cmp.Or(s.seedPod, s.preflightPod) != nil)
 }
 
 // isVerifyingData reports whether a request for more than credentials, or its dry run, is in its first phase.
