@@ -114,6 +114,7 @@ func TestRestoreByTime(t *testing.T) {
 	t.Parallel()
 	r, before := newRig(t, etcdtest.Options{}), time.Now()
 	agent := r.startAgent()
+	agent.catchUp() // The first time that it reports can precede the snapshot, and so cannot be restored.
 	times := map[int64]time.Time{1: agent.catchUp().BackedUpUntil}
 	for i := range 3 {
 		revision := r.put("key", fmt.Sprint(i))

@@ -114,6 +114,7 @@ func TestLatestRevisionIsRefusedAfterAMigration(t *testing.T) {
 	r.encrypt()
 	revision := r.put("key", "as of the cutover")
 	agent := r.startAgent()
+	agent.catchUp() // The first time that it reports can precede the snapshot, and so cannot be restored.
 	status := agent.catchUp()
 	agent.stop()
 
