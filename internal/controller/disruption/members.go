@@ -17,7 +17,7 @@ type Member struct {
 	Leader   bool
 	Ending   bool // its pod is terminating or missing
 
-	// Only MembersToRescue and HasQuorumWithout read these.
+	// Only MembersToRescue, HasQuorumWithout and a SpaceRecovery read these.
 	Ready   bool // its pod is ready, whether or not it could be probed
 	Stuck   bool // it runs, but cannot become ready without a restart
 	Learner bool // it has no vote, although its pod can be ready
@@ -52,7 +52,11 @@ func Next(members []Member) Step {
 }
 
 // Next is like the function Next, but waits while a running operation blocks op. A broken member counts as a Rescue.
+// A SpaceRecovery does not wait for unhealthy members, which may be down for lack of space, or never return.
 func (r Running) Next(op Operation, members []Member) Step {
+	if op == SpaceRecovery {
+		members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Healthy || m.Learner })
+	}
 	step := Next(members)
 	if slices.ContainsFunc(members, func(m Member) bool { return m.Name == step.Restart && m.Broken }) {
 		op = Rescue

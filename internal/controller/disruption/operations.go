@@ -15,6 +15,7 @@ const (
 	Rescue          Operation = "Rescue"          // replacing a pod that does not serve
 	Rollout         Operation = "Rollout"         // restarting etcd members for a new pod template or size
 	Defragmentation Operation = "Defragmentation" // of an etcd member
+	SpaceRecovery   Operation = "SpaceRecovery"   // a defragmentation that is needed to clear a NOSPACE alarm
 	Membership      Operation = "Membership"      // adding, removing or replacing an etcd member
 	Drain           Operation = "Drain"           // moving an etcd member off its node
 	DrainSingle     Operation = "DrainSingle"     // the same for an only member, by growing the cluster to three
@@ -59,6 +60,8 @@ var Table = []Rule{
 	{Rescue, []Operation{Restore}},
 	{Rollout, []Operation{Restore, Hibernation, Membership, Defragmentation}},
 	{Defragmentation, slices.Concat([]Operation{Restore, Hibernation, Membership, Rollout}, migrations, drains)},
+	// etcd rejects writes until it ends, and the other operations may need those to end themselves.
+	{SpaceRecovery, []Operation{Restore, Stopped}},
 	// A tenant may need a member to be replaced before it can hibernate, or finish waking.
 	{Membership, []Operation{Restore, Stopped}},
 	{Drain, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Rollout}, migrations, drains)},

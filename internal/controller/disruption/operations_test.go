@@ -41,6 +41,15 @@ func TestOnlyABrokenMemberIsRestartedDuringAMembershipChange(t *testing.T) {
 	}
 }
 
+func TestOnlyASpaceRecoveryGoesOnWithoutAMember(t *testing.T) {
+	members := []Member{{Name: "a", Outdated: true, Healthy: true}, {Name: "b", Healthy: true, Leader: true}, {Name: "c"}}
+	for op, want := range map[Operation]string{SpaceRecovery: "a", Defragmentation: "", Rollout: ""} {
+		if got := (Running{}).Next(op, members); got.Restart != want {
+			t.Errorf("%s: %+v", op, got)
+		}
+	}
+}
+
 func TestDocsHaveTheTable(t *testing.T) {
 	const page = "../../../docs/development/controllers.md"
 	table := "| Operation | Does not start during |\n|---|---|\n"

@@ -21,6 +21,7 @@ func TestMemberChangesFollowTheGate(t *testing.T) {
 	for op, request := range map[disruption.Operation]func(*world){
 		disruption.Membership:      func(w *world) { w.desired = 5 },
 		disruption.Defragmentation: func(w *world) { settings["size"](w, 500) },
+		disruption.SpaceRecovery:   func(w *world) { settings["size"](w, 2048); w.raise(plan.NoSpaceAlarm, 0) },
 	} {
 		gatetest.Check(t, op, func(begin gatetest.Begin) bool {
 			w := newWorld(3)

@@ -32,41 +32,38 @@ func (c *cluster) defragmentation() step {
 		return step{}
 	}
 	percent := int64(cmp.Or(c.Cluster.Spec.Maintenance.DefragmentAbovePercent, defaultWastePercent))
-	next := c.defragmentNext(c.members, func(m member) bool {
+	return c.defragmentNext(disruption.Defragmentation, func(m member) bool {
 		waste := m.probe.Size - m.probe.SizeInUse
 		return waste >= minWaste && waste*100 > m.probe.Size*percent && hasSpaceToDefragment(m) &&
 			c.hasElapsed(c.History.Defragmented[m.ID], defragmentRetry)
 	})
-	if wait := c.runningOperations().WaitMessage(disruption.Defragmentation); wait != "" && next.isSet() {
-		c.readyMessageSuffix = "; a defragmentation is " + wait
-		return step{}
-	}
-	return next
 }
 
 // defragmentNext defragments one of the healthy members that is due, and the leader last. A member serves nothing
 // meanwhile, so the rules for rolling restarts pick it: Outdated stands for "due", and Restart for "defragment".
-func (c *cluster) defragmentNext(members []member, due func(member) bool) step {
+func (c *cluster) defragmentNext(op disruption.Operation, due func(member) bool) step {
 	var candidates []disruption.Member
-	for _, m := range members {
+	for _, m := range c.members {
 		candidates = append(candidates, disruption.Member{
-			Name: hex(m.ID), Outdated: due(m), Healthy: m.healthy, Leader: c.isLeader(m),
+			Name: hex(m.ID), Outdated: m.healthy && due(m), Healthy: m.healthy, Leader: c.isLeader(m), Learner: m.Learner,
 		})
 	}
-	next := disruption.Next(candidates)
+	next := c.runningOperations().Next(op, candidates)
+	if next.Wait != "" {
+		c.readyMessageSuffix = "; a defragmentation is " + next.Wait
+	}
 	m, found := c.find(func(m member) bool { return hex(m.ID) == next.Restart })
 	if !found {
 		return step{}
 	}
 	action := Action{Operation: Defragment, Name: m.name, MemberID: m.ID, Endpoint: m.endpoint}
 	if next.MoveLeader {
-		action = moveLeader(m, without(members, m)[0])
+		action = moveLeader(m, without(c.healthyVoters(), m)[0])
 	}
 	return progress(v1alpha1.DefragmentingReason, "defragmenting "+m.name, action)
 }
 
-// noSpace recovers from a NOSPACE alarm: compact if the history is in the way, defragment, disarm. It does not wait for
-// a rollout or for an unhealthy member, because the cluster rejects writes meanwhile.
+// noSpace recovers from a NOSPACE alarm: compact if the history is in the way, defragment, disarm.
 func (c *cluster) noSpace() step {
 	alarms, members := c.alarms(NoSpaceAlarm), c.healthyVoters()
 	if len(alarms) == 0 || len(members) == 0 || len(c.alarms(CorruptAlarm)) > 0 {
@@ -82,7 +79,7 @@ func (c *cluster) noSpace() step {
 	}
 	s := firstOf(
 		func() step { return c.compaction(oversized) },
-		func() step { return c.defragmentNext(members, c.needsShrinking) })
+		func() step { return c.defragmentNext(disruption.SpaceRecovery, c.needsShrinking) })
 	wasStalled := c.storedCondition(v1alpha1.StalledCondition).Reason == v1alpha1.NoSpaceReason
 	if !s.isSet() || (wasStalled && slices.ContainsFunc(oversized, liveDataExceedsQuota)) {
 		s.Problem = c.quotaExceeded(oversized[0]).Problem

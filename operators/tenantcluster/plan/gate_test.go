@@ -61,9 +61,10 @@ func TestHibernationFollowsTheGate(t *testing.T) {
 func TestRotationFollowsTheGate(t *testing.T) {
 	gatetest.Check(t, disruption.Rotation, func(begin gatetest.Begin) bool {
 		w := worldWithEtcdCluster()
-		w.o.Rotation.Keyring = keyring.New("id")
+		w.o.Credentials[v1alpha1.KeyringSecret], w.o.Rotation.Keyring = Credential{Digest: "id"}, keyring.New("id")
+		w.o.Tenant.Spec.Rotation = &v1alpha1.Rotation{Requests: []v1alpha1.RotationRequest{{Name: v1alpha1.CredentialCA, ID: "1"}}}
 		begin(w.o.Tenant, w.o.EtcdCluster)
-		return rotationsOf(withEffectiveSpec(w.o, w.c)).Wait == ""
+		return len(DecideTenant(w.o, w.c).Rotation.Generate) > 0
 	})
 }
 
