@@ -53,10 +53,10 @@ func PausedStatus(o Observed, l Location, c Config) v1alpha1.TenantClusterStatus
 
 func copyHealth(s *v1alpha1.TenantClusterStatus, current v1alpha1.TenantClusterStatus) {
 	s.Replicas, s.ReadyReplicas, s.AvailableReplicas = current.Replicas, current.ReadyReplicas, current.AvailableReplicas
-	s.Etcd.ReadyMembers, s.Etcd.Leader = current.Etcd.ReadyMembers, current.Etcd.Leader
+	copyEtcdHealth(&s.Etcd, current.Etcd)
 	for _, e := range current.DedicatedEtcds {
 		if i := slices.IndexFunc(s.DedicatedEtcds, func(stored v1alpha1.DedicatedEtcdStatus) bool { return stored.Name == e.Name }); i >= 0 {
-			s.DedicatedEtcds[i].ReadyMembers, s.DedicatedEtcds[i].Leader = e.ReadyMembers, e.Leader
+			copyEtcdHealth(&s.DedicatedEtcds[i].EtcdStatus, e.EtcdStatus)
 		}
 	}
 	for _, c := range current.Conditions {
@@ -66,6 +66,11 @@ func copyHealth(s *v1alpha1.TenantClusterStatus, current v1alpha1.TenantClusterS
 			apimeta.SetStatusCondition(&s.Conditions, c)
 		}
 	}
+}
+
+// copyEtcdHealth also ends a rollout whose last pod has been replaced, or drains and defragmentations would wait for it.
+func copyEtcdHealth(s *v1alpha1.EtcdStatus, current v1alpha1.EtcdStatus) {
+	s.ReadyMembers, s.Leader, s.RollingOut = current.ReadyMembers, current.Leader, s.RollingOut && current.RollingOut
 }
 
 // copySizes reports the resizes, which continue. No replica or component is added.

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -8,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -66,6 +68,21 @@ func TestPausedTenantReportsItsResizes(t *testing.T) {
 	got := PausedStatus(w.o, Location{Namespace: w.o.Tenant.Status.Namespace}, w.c)
 	if size := got.Sizes[0].Size; !size.Limits.Memory.Equal(limit) || !tenant.IsFalse(got.Conditions, v1alpha1.SizeAppliedCondition) {
 		t.Errorf("got the size %v and the conditions %v", size, got.Conditions)
+	}
+}
+
+func TestRolloutThatEndsWhilePausedHoldsNothingBack(t *testing.T) {
+	w := inspectedWorld()
+	w.o = withSimulatedClusters(w.o, DecideTenant(w.o, w.c))
+	tc := w.o.Tenant
+	tc.Status.Etcd.RollingOut = true
+	member := &w.o.Pods[slices.IndexFunc(w.o.Pods, func(p Pod) bool { return p.Component == Etcd })]
+	for _, hash := range []string{"outdated", member.Hash} {
+		member.Hash = hash
+		tc.Status = PausedStatus(w.o, Location{Namespace: tc.Status.Namespace}, w.c)
+		if wait := disruption.Of(tc, w.o.EtcdCluster).WaitMessage(disruption.Drain); (wait != "") != (hash == "outdated") {
+			t.Errorf("with a pod of the template %s, a drain is %q", hash, wait)
+		}
 	}
 }
 
