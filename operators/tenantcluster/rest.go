@@ -15,7 +15,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/telemetry"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -34,6 +33,13 @@ func digest(unwatched any) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
+// statusDigest covers what other controllers write to the status, but for the samples of idleness, whose result is watched.
+func statusDigest(tc *v1alpha1.TenantCluster) [sha256.Size]byte {
+	status := tc.Status
+	status.Idle = nil
+	return digest(status)
+}
+
 // scheduleChecks starts the periodic checks. The next reconcile is at the deadline, or when an input changes.
 func (r *Reconciler) scheduleChecks(ctx context.Context, o *observation, deadline time.Duration) reconcile.Result {
 	period := checkPeriod
@@ -48,11 +54,11 @@ func (r *Reconciler) scheduleChecks(ctx context.Context, o *observation, deadlin
 // steadyStateCheck returns a function that reports whether the tenant is unchanged. It keeps only digests in memory.
 func (r *Reconciler) steadyStateCheck(reported *v1alpha1.TenantCluster, polls []poll) func(context.Context) bool {
 	key := client.ObjectKeyFromObject(reported)
-	serving, endpoint := plan.Serving(reported.Status.Conditions), tenant.EndpointReason(reported)
+	version, status := reported.ResourceVersion, statusDigest(reported)
 	return func(ctx context.Context) bool {
 		tc := &v1alpha1.TenantCluster{}
 		err := r.Client.Get(ctx, key, tc, client.UnsafeDisableDeepCopy)
-		if err != nil || plan.Serving(tc.Status.Conditions) != serving || tenant.EndpointReason(tc) != endpoint {
+		if err != nil || tc.ResourceVersion != version && statusDigest(tc) != status {
 			return false
 		}
 		cause, err := clusterapi.PauseCause(ctx, r.Direct, tc)

@@ -24,6 +24,7 @@ func TestCheckAtRest(t *testing.T) {
 	runOnAPIServer(t, map[string]func(*testing.T, client.WithWatch){
 		"observers return what is unwatched": observersReturnWhatIsUnwatched,
 		"unwatched changes are noticed":      checkNoticesUnwatchedChanges,
+		"samples of idleness are ignored":    checkIgnoresSamplesOfIdleness,
 		"the probe is repeated":              checkRepeatsTheProbe,
 	})
 }
@@ -135,6 +136,9 @@ func checkNoticesUnwatchedChanges(t *testing.T, c client.WithWatch) {
 	}{
 		{"pull secret", func() { patch(f.pullSecret, `{"stringData":{"b":"1"}}`) }},
 		{"file", func() { patch(f.file, `{"stringData":{"a":"2"}}`) }},
+		{"add-ons", func() {
+			f.patchStatus(f.tc, `{"workers":{"addons":[{"name":"coredns","state":"Ready","nextImage":"coredns:2"}]}}`)
+		}},
 		{"status", func() { f.patchStatus(f.tc, `{"conditions":null}`) }},
 		{"pause", func() { patch(f.tc, `{"metadata":{"annotations":{"`+clusterapi.PausedAnnotation+`":""}}}`) }},
 	} {
@@ -144,6 +148,15 @@ func checkNoticesUnwatchedChanges(t *testing.T, c client.WithWatch) {
 		if check(t.Context()) {
 			t.Errorf("the check has missed a change of the %s", step.what)
 		}
+	}
+}
+
+func checkIgnoresSamplesOfIdleness(t *testing.T, c client.WithWatch) {
+	f := newRestFixture(t, c, "sampled")
+	check := f.rest(f.unprobed())
+	f.patchStatus(f.tc, `{"idle":{"requestDigest":"other"}}`)
+	if !check(t.Context()) {
+		t.Error("each sample of a busy tenant would cost a reconcile")
 	}
 }
 

@@ -57,7 +57,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
 
-// tenantInputs selects the fields that trigger a reconcile. Of the status, only idleness and the endpoint's state do.
+// tenantInputs selects the fields that trigger a reconcile at once. The periodic check finds other changes of the status.
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
 	return []any{
 		tc.UID, tc.Generation, tc.Annotations, tc.Labels, tc.OwnerReferences, tc.Finalizers,

@@ -6,7 +6,6 @@ import (
 	"math/bits"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -30,33 +29,26 @@ var EtcdClusterChanged = watches.OnChange(func(ec *v1alpha1.EtcdCluster) any {
 	return []any{ec.Generation, ec.Annotations, relevantStatus(ec)}
 })
 
-func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
-	s := ec.Status
-	relevant := v1alpha1.EtcdClusterStatus{
-		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
-		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves, Bootstrapped: s.Bootstrapped,
+// relevantStatus removes what changes all the time. Any other field counts, so a new one cannot be forgotten.
+func relevantStatus(ec *v1alpha1.EtcdCluster) *v1alpha1.EtcdClusterStatus {
+	s := ec.Status.DeepCopy()
+	if id := s.Identity; id != nil { // The revision counts as changed when it doubles, and later once per RevisionCopyStep.
+		doublings := bits.Len64(uint64(min(id.Revision, datastore.RevisionCopyStep)))
+		id.Revision = int64(doublings) + id.Revision/datastore.RevisionCopyStep
 	}
-	if s.Identity != nil { // The revision counts as changed when it doubles, and later once per RevisionCopyStep.
-		doublings := bits.Len64(uint64(min(s.Identity.Revision, datastore.RevisionCopyStep)))
-		steps := int64(doublings) + s.Identity.Revision/datastore.RevisionCopyStep
-		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
+	if s.Gateway != nil {
+		s.Gateway.Replicas = nil
 	}
-	if g := s.Gateway; g != nil {
-		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{
-			Phase: g.Phase, Message: g.Message, MembersInUse: g.MembersInUse, CADigest: g.CADigest,
-			Backends: g.Backends, Routes: g.Routes,
-		}
+	for i := range s.Members {
+		m := &s.Members[i]
+		m.DBSizeBytes, m.DBSizeInUseBytes, m.Message = 0, 0, ""
 	}
-	for _, m := range s.Members {
-		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy, Alarms: m.Alarms})
-	}
-	for _, c := range s.Conditions {
+	for i, c := range s.Conditions {
 		if c.Type != v1alpha1.WorkloadReadyCondition && c.Type != v1alpha1.RestoreInProgressCondition {
-			c = metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason}
+			s.Conditions[i].Message = ""
 		}
-		relevant.Conditions = append(relevant.Conditions, c)
 	}
-	return relevant
+	return s
 }
 
 // TenantsOfEtcdCluster maps an EtcdCluster to the tenant that it serves, and to all whose etcd would have its name.
