@@ -117,7 +117,8 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Gateway *EtcdGatewayStatus `json:"gateway,omitempty"`
-	// Conditions report the health of the cluster. Ready is true while it accepts writes and has its data.
+	// Conditions report the health of the cluster. Ready is true while it accepts writes, has its data and is not
+	// Stalled. Available only reports whether it serves reads.
 	//
 	// +listType=map
 	// +listMapKey=type

@@ -686,8 +686,9 @@ spec:
                   without data. Clients are admitted only then.
                 type: boolean
               conditions:
-                description: Conditions report the health of the cluster. Ready is
-                  true while it accepts writes and has its data.
+                description: |-
+                  Conditions report the health of the cluster. Ready is true while it accepts writes, has its data and is not
+                  Stalled. Available only reports whether it serves reads.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
