@@ -15,6 +15,9 @@ func (u *upping) build(ctx context.Context) (err error) {
 		return err
 	}
 	for _, version := range u.TenantVersions {
+		if version == component.NewestEtcdVersion {
+			continue
+		}
 		c, err := component.Find(component.Kubernetes, version)
 		if err != nil {
 			return err
@@ -33,7 +36,7 @@ func (u *upping) build(ctx context.Context) (err error) {
 		return err
 	}
 	u.tenants = append(u.tenants, konnectivity)
-	if slices.Contains(u.TenantVersions, component.NextVersion) {
+	if slices.Contains(u.TenantVersions, component.NewestEtcdVersion) {
 		etcd, err := BuildVersion(ctx, u.store, u.r, component.Etcd, component.NewestEtcdVersion)
 		if err != nil {
 			return err

@@ -30,7 +30,7 @@ import (
 // Options say what to bring up.
 type Options struct {
 	Nodes          int      // 0: as many as the meta cluster of this checkout has that is there, or else the default
-	TenantVersions []string // Kubernetes versions whose images tenants will use
+	TenantVersions []string // versions of Kubernetes or etcd whose images tenants will use
 }
 
 const defaultNodes = 2

@@ -38,7 +38,7 @@ func up() *cobra.Command {
 func upFlags(cmd *cobra.Command, o *cluster.Options) {
 	cmd.Flags().IntVar(&o.Nodes, "nodes", 0, "number of nodes (default: as many as the existing meta cluster has, or 2)")
 	cmd.Flags().StringArrayVar(&o.TenantVersions, "tenant-version", nil,
-		"Kubernetes version to build a tenant image for, such as v1.35.4; may be repeated")
+		"Kubernetes version to build a tenant image for, such as v1.35.4, or etcd's "+component.NewestEtcdVersion+" beside one; may be repeated")
 }
 
 func showDemo() *cobra.Command {

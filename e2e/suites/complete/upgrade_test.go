@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
@@ -61,4 +62,63 @@ spec: {paused: true}`)
 	}
 	awaitUpgradeState(tc, "v1.36.3 Completed")
 	s.Kubectl("wait", "--for=condition=Ready", "--timeout=1m", "tenantcluster/"+tc.Name, "upgradepolicy/all")
+}
+
+const noPreflightPolicy = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: no-empty-data}
+spec:
+  matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}]}
+  validations:
+  - expression: "!has(object.spec.volumes) || !object.spec.volumes.exists(v, v.name == 'data' && has(v.emptyDir))"
+    message: data needs a claim
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: no-empty-data}
+spec:
+  policyName: no-empty-data
+  validationActions: [Deny]
+  matchResources: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %s}}}`
+
+// What the preflight of etcd's rollout would refuse blocks the upgrade before it starts, while it can still be withdrawn.
+func TestUpgradeChecksWhatEtcdsRolloutNeeds(t *testing.T) {
+	s := scenario.NewOwn(t)
+	tc := hosted.New(s, "checked", "")
+	tc.CreateMarker("before")
+	member := tc.Pods(t.Context(), "etcd")[0].UID
+	patch := func(spec string) {
+		s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":`+spec+`}`)
+	}
+	awaitBlocker := func(check, cause string) {
+		tc.Eventually("the upgrade is blocked by "+check, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+			out, err := tc.Field(ctx, `{.status.upgrade.phase} {.status.upgrade.blockedBy[?(@.name=="`+check+`")].message}`)
+			return err == nil && strings.HasPrefix(out, "Preflight") && strings.Contains(out, cause), fmt.Sprint(out, err)
+		})
+	}
+
+	// etcd parses this value, and rejects it only when it starts.
+	patch(fmt.Sprintf(`{"etcd":{"version":%q,"extraArgs":[{"name":"auth-token","value":"unknown"}]}}`, component.NewestEtcdVersion))
+	awaitBlocker("Flags", "auth")
+
+	patch(`{"etcd":{"extraArgs":null},"upgrade":{"requireBackup":true}}`)
+	awaitBlocker("Backup", "requireBackup")
+	tc.Eventually("the check pod has completed", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+		out, err := s.TryKubectl(ctx, "get", "pods", "-n", tc.Home, "-l", "metapilot.io/upgrade-check", "-o", "jsonpath={.items[*].status.phase}")
+		return err == nil && out == "Succeeded", fmt.Sprint(out, err)
+	})
+
+	removePolicy := []string{"delete", "validatingadmissionpolicybinding,validatingadmissionpolicy", "no-empty-data", "--ignore-not-found"}
+	t.Cleanup(func() { _, _ = s.TryKubectl(context.Background(), removePolicy...) })
+	s.Apply(fmt.Sprintf(noPreflightPolicy, tc.Home))
+	awaitBlocker("SurgePod", "data needs a claim")
+	if tc.Pods(t.Context(), "etcd")[0].UID != member {
+		t.Error("etcd was restarted by a blocked upgrade")
+	}
+
+	s.Kubectl(removePolicy...)
+	patch(`{"upgrade":null}`)
+	awaitUpgradeState(tc, component.DefaultVersion+" Completed")
+	tc.AwaitMarker("before")
 }

@@ -48,6 +48,18 @@ func PreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec, peers map[strin
 	return pod
 }
 
+// CompletingPreflightPod is a PreflightPod that completes once etcd is healthy, because etcd is the sidecar of a CheckPod.
+// So its result can be kept for days, while it uses no quota and delays no drain.
+func CompletingPreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec) *corev1.Pod {
+	pod := PreflightPod(meta, member, nil)
+	etcd := pod.Spec.Containers[0]
+	etcd.Name, etcd.RestartPolicy = "preflight", new(corev1.ContainerRestartPolicyAlways)
+	etcd.StartupProbe, etcd.ReadinessProbe = etcd.ReadinessProbe, nil
+	etcd.StartupProbe.FailureThreshold = int32(startTimeout.Seconds())
+	pod.Spec.InitContainers, pod.Spec.Containers = []corev1.Container{etcd}, CheckPod(meta, member).Spec.Containers
+	return pod
+}
+
 // CheckPod runs the first container of a pod with its flags and --version, which parses them all and exits without
 // touching a file.
 func CheckPod(meta metav1.ObjectMeta, like corev1.PodSpec) *corev1.Pod {

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +18,7 @@ import (
 )
 
 // CheckLabel marks a check pod, which runs a new image with its flags and --version, so that the flags are parsed
-// before it exits. The value is the component.
+// before it exits. etcd's also starts an empty member first. The value is the component.
 const CheckLabel = "metapilot.io/upgrade-check"
 
 // checkPodRetry is how long a pod that was evicted, or rejected by its node, stays before the next attempt.
@@ -37,6 +36,8 @@ type Requirements struct {
 	Inspect  bool
 	From, To string // Kubernetes versions
 	SurgePod *corev1.Pod
+	// EtcdMember is set with Inspect if etcd gets a new version. It asks for a dry run of that rollout's preflight pod.
+	EtcdMember *corev1.PodSpec
 }
 
 // MayCheck is false if no checks are due, whatever else is observed.
@@ -56,7 +57,7 @@ func (in Planner) CheckNeeds() (needs Requirements) {
 		From: in.runningVersions().Kubernetes, To: target.Tenant.Spec.Version,
 	}
 	if _, waiting := in.checkPodResults(pods); waiting == "" && in.inspectionDue() {
-		needs.Inspect, needs.SurgePod = true, surgePod(target)
+		needs.Inspect, needs.SurgePod, needs.EtcdMember = true, surgePod(target), in.upgradedPod(target, tenant.Etcd)
 	}
 	return needs
 }
@@ -88,23 +89,34 @@ func (in Planner) wantedCheckPods() (pods []*corev1.Pod) {
 		return nil
 	}
 	for _, component := range tenant.Components {
-		if target.Version(component) == in.DeployedVersion(component) || target.CheckArgs(component) != "" {
-			continue
-		}
-		if t, err := target.Template(component); err == nil {
-			pods = append(pods, checkPod(in.Tenant, component, t.Spec))
+		if spec := in.upgradedPod(target, component); spec != nil {
+			pods = append(pods, in.checkPod(component, *spec))
 		}
 	}
 	return slices.DeleteFunc(pods, func(p *corev1.Pod) bool { return slices.Contains(in.Seen.RefusedCheckPods, p.Name) })
 }
 
-func checkPod(t *v1alpha1.TenantCluster, component string, spec corev1.PodSpec) *corev1.Pod {
-	pod := etcdset.CheckPod(tenant.Meta(t, "", ""), spec)
-	container := &pod.Spec.Containers[0]
-	container.Resources = checkPodSize.Requirements()
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %v %v", container.Image, container.Args, spec.ImagePullSecrets,
-		spec.NodeSelector, len(spec.Tolerations)))
-	pod.Name = fmt.Sprintf("upgrade-check-%s-%x", component, sum[:4])
+// upgradedPod returns a component's pod at the target version; nil if its version stays, or checkTemplates rejects it.
+func (in Planner) upgradedPod(target render.Input, component string) *corev1.PodSpec {
+	if target.Version(component) == in.DeployedVersion(component) || target.CheckArgs(component) != "" {
+		return nil
+	}
+	if t, err := target.Template(component); err == nil {
+		return &t.Spec
+	}
+	return nil
+}
+
+func (in Planner) checkPod(component string, spec corev1.PodSpec) *corev1.Pod {
+	pod := etcdset.CheckPod(tenant.Meta(in.Tenant, "", ""), spec)
+	pod.Spec.Containers[0].Resources = checkPodSize.Requirements()
+	if component == tenant.Etcd && in.ConfigurationFault(component) == (tenant.Fault{}) { // Else its files may have no Secret.
+		pod = etcdset.CompletingPreflightPod(pod.ObjectMeta, spec)
+	}
+	digest := etcdset.Digest([]any{
+		spec.Containers[0].Image, spec.Containers[0].Args, spec.ImagePullSecrets, spec.NodeSelector, len(spec.Tolerations), pod.Spec.Volumes,
+	})
+	pod.Name = fmt.Sprintf("upgrade-check-%s-%.8s", component, digest)
 	pod.Labels[CheckLabel] = component
 	return pod
 }

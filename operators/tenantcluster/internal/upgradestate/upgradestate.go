@@ -14,10 +14,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/upgradecheck"
 	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -96,14 +101,31 @@ func (c Checker) Run(ctx context.Context, state *plan.UpgradeState, currentNeeds
 	if !needs.Inspect {
 		return nil
 	}
-	state.Inspected, state.Findings = true, c.inspect(ctx, needs.From, needs.To)
-	if needs.SurgePod == nil {
-		return nil
-	}
-	if refusal := c.podRefusal(ctx, needs.SurgePod); refusal != "" {
-		state.Findings = append(state.Findings, plan.SurgePodFinding(refusal))
-	}
+	state.Inspected, state.Findings = true, append(c.inspect(ctx, needs.From, needs.To), c.refusedPods(ctx, needs)...)
 	return nil
+}
+
+// refusedPods tries the pods that the rollouts create before they replace any.
+func (c Checker) refusedPods(ctx context.Context, needs plan.UpgradeRequirements) (findings []v1alpha1.UpgradeBlocker) {
+	if etcd := needs.EtcdMember; etcd != nil {
+		pod := etcdset.PreflightPod(tenant.Meta(c.Tenant, etcdnames.ForTenant("").PreflightPod(), ""), *etcd, nil)
+		refusal, err := member.AdmitPreflight(ctx, c.Client, pod, etcd.Containers[0].Resources)
+		if err != nil {
+			refusal = agentpod.Truncate(err.Error())
+		}
+		if refusal != "" {
+			findings = append(findings, v1alpha1.UpgradeBlocker{
+				Name:    v1alpha1.CheckSurgePod,
+				Message: "admission rejects etcd's preflight pod: " + refusal + "; " + podstate.AdmissionRemedy(refusal),
+			})
+		}
+	}
+	if needs.SurgePod != nil {
+		if refusal := c.podRefusal(ctx, needs.SurgePod); refusal != "" {
+			findings = append(findings, plan.SurgePodFinding(refusal))
+		}
+	}
+	return findings
 }
 
 // podRefusal is why a dry run cannot create a pod; empty if it can. A webhook that is down refuses pods too.

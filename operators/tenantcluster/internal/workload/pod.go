@@ -83,7 +83,7 @@ func relevantContainer(p *corev1.Pod, own *corev1.ContainerStatus) *corev1.Conta
 		return own
 	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {
+		if failsToStart(p, c) {
 			return &c
 		}
 	}
@@ -95,6 +95,14 @@ func relevantContainer(p *corev1.Pod, own *corev1.ContainerStatus) *corev1.Conta
 		}
 	}
 	return own
+}
+
+// failsToStart is also true for a sidecar between two back-offs, while the other containers wait for it.
+func failsToStart(p *corev1.Pod, c corev1.ContainerStatus) bool {
+	if w := c.State.Waiting; w != nil {
+		return w.Reason != "PodInitializing" && w.Reason != "ContainerCreating"
+	}
+	return c.RestartCount > 0 && !c.Ready && p.Status.Phase == corev1.PodPending
 }
 
 // readContainer copies a container's state into the pod, and returns the kubelet's message about it.

@@ -29,6 +29,11 @@ containerStatuses:
 		"container injected: ImagePullBackOff: proxy image": `
 initContainerStatuses: [{name: injected, state: {waiting: {reason: ImagePullBackOff, message: proxy image}}}]
 containerStatuses: [{name: etcd, state: {waiting: {reason: PodInitializing}}}]`,
+		"container preflight: restarting after Error (exit code 1): invalid auth token": `
+phase: Pending
+initContainerStatuses:
+- {name: preflight, restartCount: 3, state: {terminated: {reason: Error, exitCode: 1, message: invalid auth token}}}
+containerStatuses: [{name: etcd, state: {waiting: {reason: PodInitializing}}}]`,
 		"CrashLoopBackOff after Error (exit code 2): invalid value 4Gi": `
 containerStatuses:
 - name: etcd
