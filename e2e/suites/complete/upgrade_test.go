@@ -110,7 +110,7 @@ func TestUpgradeChecksWhatEtcdsRolloutNeeds(t *testing.T) {
 	})
 
 	removePolicy := []string{"delete", "validatingadmissionpolicybinding,validatingadmissionpolicy", "no-empty-data", "--ignore-not-found"}
-	t.Cleanup(func() { _, _ = s.TryKubectl(context.Background(), removePolicy...) })
+	t.Cleanup(func() { _, _ = s.TryKubectl(context.WithoutCancel(t.Context()), removePolicy...) })
 	s.Apply(fmt.Sprintf(noPreflightPolicy, tc.Home))
 	awaitBlocker("SurgePod", "data needs a claim")
 	if tc.Pods(t.Context(), "etcd")[0].UID != member {
