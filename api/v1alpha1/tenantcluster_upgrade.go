@@ -141,7 +141,7 @@ type UpgradeStatus struct {
 	// +listMapKey=name
 	// +optional
 	BlockedBy []UpgradeBlocker `json:"blockedBy,omitempty"`
-	// Skipped lists the failed checks that spec.upgrade.skipChecks overrides.
+	// Skipped lists the failed checks that spec.upgrade.skipChecks overrides, and checks that could not run.
 	//
 	// +listType=map
 	// +listMapKey=name
@@ -213,7 +213,7 @@ type UpgradeCheckStatus struct {
 	// +listMapKey=name
 	// +optional
 	BlockedBy []UpgradeBlocker `json:"blockedBy,omitempty"`
-	// Skipped lists the failed checks that spec.upgrade.skipChecks overrides.
+	// Skipped lists the failed checks that spec.upgrade.skipChecks overrides, and checks that could not run.
 	//
 	// +listType=map
 	// +listMapKey=name

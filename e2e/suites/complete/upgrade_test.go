@@ -82,6 +82,10 @@ spec:
   validationActions: [Deny]
   matchResources: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %s}}}`
 
+const restrictedPodWithEmptyData = `{"spec": {"volumes": [{"name": "data", "emptyDir": {}}], "containers": [{
+  "name": "trial", "image": "unused", "securityContext": {"runAsNonRoot": true, "allowPrivilegeEscalation": false,
+  "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}}}]}}`
+
 // What the preflight of etcd's rollout would refuse blocks the upgrade before it starts, while it can still be withdrawn.
 func TestUpgradeChecksWhatEtcdsRolloutNeeds(t *testing.T) {
 	s := scenario.NewOwn(t)
@@ -98,20 +102,30 @@ func TestUpgradeChecksWhatEtcdsRolloutNeeds(t *testing.T) {
 		})
 	}
 
-	// etcd parses this value, and rejects it only when it starts.
-	patch(fmt.Sprintf(`{"etcd":{"version":%q,"extraArgs":[{"name":"auth-token","value":"unknown"}]}}`, component.NewestEtcdVersion))
-	awaitBlocker("Flags", "auth")
-
-	patch(`{"etcd":{"extraArgs":null},"upgrade":{"requireBackup":true}}`)
+	// The quota has room for the preflight pod, and no more.
+	s.Kubectl("create", "quota", "tight", "-n", tc.Home, "--hard=pods=5")
+	patch(fmt.Sprintf(`{"etcd":{"version":%q},"upgrade":{"requireBackup":true}}`, component.NewestEtcdVersion))
 	awaitBlocker("Backup", "requireBackup")
-	tc.Eventually("the check pod has completed", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+	tc.Eventually("the check pod has completed, and the inspection has run", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", "pods", "-n", tc.Home, "-l", "metapilot.io/upgrade-check", "-o", "jsonpath={.items[*].status.phase}")
-		return err == nil && out == "Succeeded", fmt.Sprint(out, err)
+		return err == nil && out == "Succeeded" && tc.Get("{.status.upgrade.checkedAt}") != "", fmt.Sprint(out, err)
 	})
+	if blockers := tc.Get("{.status.upgrade.blockedBy[*].name}"); blockers != "Backup" {
+		t.Errorf("the upgrade is blocked by %s", blockers)
+	}
+	s.Kubectl("delete", "quota", "tight", "-n", tc.Home)
+
+	patch(`{"etcd":{"extraArgs":[{"name":"auth-token","value":"unknown"}]}}`) // etcd parses it, and rejects it only when it starts.
+	awaitBlocker("Flags", "auth")
 
 	removePolicy := []string{"delete", "validatingadmissionpolicybinding,validatingadmissionpolicy", "no-empty-data", "--ignore-not-found"}
 	t.Cleanup(func() { _, _ = s.TryKubectl(context.WithoutCancel(t.Context()), removePolicy...) })
 	s.Apply(fmt.Sprintf(noPreflightPolicy, tc.Home))
+	tc.Eventually("the policy is enforced", hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+		_, err := s.TryKubectl(ctx, "run", "trial", "-n", tc.Home, "--image=unused", "--dry-run=server", "--overrides="+restrictedPodWithEmptyData)
+		return err != nil && strings.Contains(err.Error(), "data needs a claim"), fmt.Sprint(err)
+	})
+	patch(`{"etcd":{"extraArgs":null}}`)
 	awaitBlocker("SurgePod", "data needs a claim")
 	if tc.Pods(t.Context(), "etcd")[0].UID != member {
 		t.Error("etcd was restarted by a blocked upgrade")

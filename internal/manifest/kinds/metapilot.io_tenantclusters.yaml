@@ -4394,7 +4394,7 @@ spec:
                     type: boolean
                   skipped:
                     description: Skipped lists the failed checks that spec.upgrade.skipChecks
-                      overrides.
+                      overrides, and checks that could not run.
                     items:
                       description: UpgradeBlocker is a failed check.
                       properties:
@@ -4509,7 +4509,7 @@ spec:
                     type: string
                   skipped:
                     description: Skipped lists the failed checks that spec.upgrade.skipChecks
-                      overrides.
+                      overrides, and checks that could not run.
                     items:
                       description: UpgradeBlocker is a failed check.
                       properties:

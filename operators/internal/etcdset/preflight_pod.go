@@ -57,6 +57,8 @@ func CompletingPreflightPod(meta metav1.ObjectMeta, member corev1.PodSpec) *core
 	etcd.StartupProbe, etcd.ReadinessProbe = etcd.ReadinessProbe, nil
 	etcd.StartupProbe.FailureThreshold = int32(startTimeout.Seconds())
 	pod.Spec.InitContainers, pod.Spec.Containers = []corev1.Container{etcd}, CheckPod(meta, member).Spec.Containers
+	half := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("5m"), corev1.ResourceMemory: resource.MustParse("16Mi")}
+	pod.Spec.InitContainers[0].Resources.Requests, pod.Spec.Containers[0].Resources.Requests = half, half // to fit the same quota
 	return pod
 }
 

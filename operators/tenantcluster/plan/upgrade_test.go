@@ -415,3 +415,29 @@ func TestUpgradePhaseRestartsItsClockAfterHibernation(t *testing.T) {
 		t.Errorf("the upgrade is in phase %s since %s", u.Phase, u.PhaseStartedAt)
 	}
 }
+
+func TestUpgradeListsARejectedCheckPodAsSkipped(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.35.4")
+	w.spec().Version, w.spec().Upgrade = "v1.36.3", &v1alpha1.TenantUpgrade{RequireBackup: true}
+	w.step()
+	w.o.Upgrade.RefusedCheckPods = []string{UpgradeNeeds(w.observe(), w.c).CheckPods[0].Name}
+	w.spec().Upgrade = nil
+	w.wantRollouts(kubernetesRollouts("v1.36.3")...)
+	if got := w.status().Upgrade.Skipped; len(got) != 1 || !strings.Contains(got[0].Message, w.o.Upgrade.RefusedCheckPods[0]) {
+		t.Errorf("skipped = %v", got)
+	}
+}
+
+func TestUpgradeWaitsForAMissingMemberOfADedicatedEtcd(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.36.3")
+	w.spec().Etcd.Version = "v3.7.1"
+	w.runUntil(v1alpha1.UpgradeEtcd)
+	w.spec().Etcd.Dedicated = []v1alpha1.DedicatedResource{"events"}
+	w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{Resource: "events", Initialized: true}}
+	for range 20 {
+		w.step()
+	}
+	if u := w.status().Upgrade; u.Phase != v1alpha1.UpgradeEtcd || templateVersion(w.running[Etcd]) != "v3.7.1" {
+		t.Errorf("the main etcd runs %s, and the upgrade is %+v", templateVersion(w.running[Etcd]), u)
+	}
+}

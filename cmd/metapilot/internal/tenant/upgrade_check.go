@@ -57,10 +57,23 @@ no access to the tenant. The exit code is 2 if a check would block the upgrade.`
 			if blocking > 0 {
 				verdict = "cannot be upgraded"
 			}
-			out.Linef("Tenant %s %s from %s to %s.", tc.Name, verdict, tc.Status.Version, target)
+			out.Linef("Tenant %s %s %s.", tc.Name, verdict, describeChange(tc, target))
 			writeChecks(out, checked.BlockedBy, checked.Skipped)
 		}}, nil
 	})
+}
+
+// describeChange names the versions that were checked. Those include an etcd version of the spec that is not deployed yet.
+func describeChange(tc *v1alpha1.TenantCluster, target string) string {
+	kubernetes, running := "from "+tc.Status.Version+" to "+target, tc.Status.Etcd.Version
+	etcd := "from etcd " + running + " to " + tc.Spec.Etcd.Version
+	switch {
+	case running == "" || running == tc.Spec.Etcd.Version:
+		return kubernetes
+	case target == tc.Status.Version:
+		return etcd
+	}
+	return kubernetes + ", and " + etcd
 }
 
 func requestUpgradeCheck(

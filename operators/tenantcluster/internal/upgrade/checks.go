@@ -75,6 +75,10 @@ func (in Planner) runChecks(r disruption.Running) (failed []FailedCheck, skipped
 	all := slices.Concat(in.checkControlPlane(), in.checkEtcd(), checkTemplates(target), podFailures,
 		CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
 	var ignored []FailedCheck
+	for _, name := range in.Seen.RefusedCheckPods {
+		message := "admission rejects pod " + name + ", so its image and flags were not tried"
+		ignored = append(ignored, FailedCheck{Name: v1alpha1.CheckFlags, Message: message})
+	}
 	for _, f := range all {
 		if SkipsCheck(in.Tenant, f.Name) {
 			ignored = append(ignored, f)

@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/internal/versions"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -303,9 +304,10 @@ func (m *upgrader) etcdUpgraded() bool {
 			return false
 		}
 	}
-	etcd := m.MainEtcd()
-	rolledOut, healthy := etcd.RolledOut() && !m.pending[tenant.Etcd], len(etcd.Unready(etcd.Replicas())) == 0
-	return m.deployedVersions().Etcd == m.Status.To.Etcd && (!restarted || rolledOut) && (!needsHealth || healthy)
+	unfinished := func(e datastore.Etcd) bool { // A member's pod may be missing from the list above.
+		return !e.RolledOut() || m.pending[e.Name()] || needsHealth && len(e.Unready(e.Replicas())) > 0
+	}
+	return m.deployedVersions().Etcd == m.Status.To.Etcd && (!restarted || !slices.ContainsFunc(m.Etcds, unfinished))
 }
 
 // IsEtcdPod reports whether a pod belongs to the main etcd or a dedicated one.

@@ -36,7 +36,8 @@ type Requirements struct {
 	Inspect  bool
 	From, To string // Kubernetes versions
 	SurgePod *corev1.Pod
-	// EtcdMember is set with Inspect if etcd gets a new version. It asks for a dry run of that rollout's preflight pod.
+	// EtcdMember asks for a dry run of the preflight pod of etcd's rollout. It is set with Inspect if etcd's check pod is
+	// refused. One that was admitted shows that the preflight pod would be too, and a quota may still count it.
 	EtcdMember *corev1.PodSpec
 }
 
@@ -57,7 +58,11 @@ func (in Planner) CheckNeeds() (needs Requirements) {
 		From: in.runningVersions().Kubernetes, To: target.Tenant.Spec.Version,
 	}
 	if _, waiting := in.checkPodResults(pods); waiting == "" && in.inspectionDue() {
-		needs.Inspect, needs.SurgePod, needs.EtcdMember = true, surgePod(target), in.upgradedPod(target, tenant.Etcd)
+		needs.Inspect, needs.SurgePod = true, surgePod(target)
+		etcd := in.upgradedPod(target, tenant.Etcd)
+		if etcd != nil && slices.Contains(in.Seen.RefusedCheckPods, in.checkPod(tenant.Etcd, *etcd).Name) {
+			needs.EtcdMember = etcd
+		}
 	}
 	return needs
 }
@@ -166,7 +171,7 @@ func (in Planner) checkPodResult(pod podstate.Pod, image string) (failed []Faile
 		return nil, true
 	case pod.LastExit.Code != 0 && !pod.Finished:
 		return []FailedCheck{{
-			Name: v1alpha1.CheckFlags, Reason: v1alpha1.PreflightFailedReason,
+			Name: v1alpha1.CheckFlags, Reason: v1alpha1.PreflightFailedReason, BlocksRollout: pod.Component == tenant.Etcd,
 			Message: fmt.Sprintf("%s does not start with its flags: %s; correct spec.%s", image, pod.LastExit, tenant.SpecField[pod.Component]),
 		}}, true
 	case failing && p.NeedsUser(in.Now):
