@@ -31,7 +31,7 @@ GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
 TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 2))) -timeout 30m
 # The tests, their API servers and the linker have small heaps. Collecting them less often saves a quarter of the CPU time.
-test test-race test-etcd-3.5 test-etcd-3.7 compat sim-seeds sim-large: export GOGC ?= 400
+test test-race test-etcd-3.5 test-etcd-3.7 test-pairs compat sim-seeds sim-large: export GOGC ?= 400
 # make test-race runs every package of this module but these. List them one by one, so that a new package is covered.
 # Checks of the repository, whose work is done by the compiler or by other programs.
 NO_RACE := hack/compat hack/doccheck internal/archtest
@@ -48,7 +48,7 @@ NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain sc
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
 NO_RACE += cmd/metapilot $(addprefix cmd/metapilot/internal/,gitops scaling) gitops scaler/replay scaler/simulate
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.
-RACE_SKIP := RatesOfLargeFleets|UntrustedTargetsHaveBoundedCost|MemoryOfAResponseIsBounded|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission|LifeCycle
+RACE_SKIP := RatesOfLargeFleets|UntrustedTargetsHaveBoundedCost|MemoryOfAResponseIsBounded|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission|LifeCycle|OverlappingOperations
 TESTED = $(patsubst $(CURDIR)/%,%,$(shell go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))
 RACE = $(foreach gone,$(filter-out $(wildcard $(NO_RACE)),$(NO_RACE)),$(error NO_RACE lists $(gone), which does not exist)) \
 	$(filter-out $(NO_RACE),$(TESTED))
@@ -92,6 +92,10 @@ test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheu
 .PHONY: test-etcd-3.7
 test-etcd-3.7: seed assets bin/gotestsum ## The tests of the etcd agent, gateway and controllers on etcd 3.7
 	METAPILOT_ETCD=3.7 $(GOTESTSUM) -- $(TEST_FLAGS) ./cmd/etcd-agent ./etcdagent/... ./gateway/etcd/... ./internal/etcd/... ./operators/etcd...
+
+.PHONY: test-pairs
+test-pairs: seed assets bin/gotestsum ## Pairs of overlapping operations on real etcds, of which make test runs a sample
+	$(GOTESTSUM) -- -run '^TestOverlappingOperations$$' $(TEST_FLAGS) ./operators/etcdcluster -all-pairs
 
 .PHONY: test-etcd-3.5
 test-etcd-3.5: seed assets bin/gotestsum ## The life cycle of a standalone cluster on etcd 3.5, which tenants cannot run

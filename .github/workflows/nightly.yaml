@@ -92,7 +92,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [e2e-kvass, e2e-migration, sim-large, test-discovery, test-etcd-3.5, test-etcd-3.7, test-etcd-clients]
+        target: [e2e-kvass, e2e-migration, sim-large, test-discovery, test-etcd-3.5, test-etcd-3.7, test-etcd-clients, test-pairs]
     env:
       TARGET: ${{ matrix.target }}
     steps:

@@ -33,6 +33,9 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster"
 	standalone "github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	standaloneplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/etcdgateway"
+	"github.com/metapilot/metapilot/operators/etcdmigration"
+	"github.com/metapilot/metapilot/operators/etcdmirror"
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/member"
@@ -81,6 +84,11 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 		&etcdrestore.Reconciler{
 			Client: c, Direct: direct, Recorder: events, Clock: now, Config: agents, Locate: k.Locate, Dial: k.Dial, Workers: 3,
 		},
+		&etcdmirror.Reconciler{Client: c, Direct: direct, Recorder: events, Clock: now, Cache: objects, Config: agents, Locate: k.Locate},
+		&etcdmigration.Reconciler{
+			Client: c, Direct: direct, Recorder: events, Clock: now, Config: agents, Locate: k.Locate, Workers: 3,
+			Gateways: &etcdgateway.Reconciler{Client: c, Direct: direct, Recorder: events, Clock: now, Cache: objects, Config: agents},
+		},
 	} {
 		f.must(controller.SetupWithManager(m))
 	}
@@ -108,8 +116,9 @@ type subject struct {
 	kind    string
 	owner   conditions.Object
 	// field is the part of the owner's spec that configures etcd.
-	field string
-	names etcdnames.Cluster
+	field  string
+	names  etcdnames.Cluster
+	access member.Access
 	// written is the number of acknowledged keys, and revision that of the last.
 	written, revision int64
 	// before is the status at the end of the previous scenario.
@@ -151,11 +160,11 @@ func (s *subject) awaitServing(members int32) {
 	ec := s.awaitRest(s.key.Name+" to serve", hasMembers(fmt.Sprintf("%d/%[1]d", members)))
 	target, err := etcdaccess.Resolve(s.t.Context(), s.client, ec)
 	s.must(err)
-	access, err := member.AccessTo(s.t.Context(), s.client, target, s.kubelet.Dial)
+	s.access, err = member.AccessTo(s.t.Context(), s.client, target, s.kubelet.Dial)
 	s.must(err)
 	s.names, s.before = target.Cluster, ec.Status
 	for _, endpoint := range s.names.ClientURLs(members) {
-		etcd, err := access.Connect(s.t.Context(), endpoint)
+		etcd, err := s.access.Connect(s.t.Context(), endpoint)
 		s.must(err)
 		s.eventually(func(ctx context.Context) error {
 			next := fmt.Sprintf("/key/%03d", s.written)

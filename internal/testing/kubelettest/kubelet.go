@@ -34,6 +34,7 @@ type Kubelet struct {
 	etcd, agent string
 	dir         string
 	addresses   sync.Map // on loopback, by the host and port in the cluster
+	holds       sync.Map // the keys are pointers to the functions that Hold was given
 
 	mu        sync.Mutex
 	processes map[types.UID]*process
@@ -96,6 +97,21 @@ func (k *Kubelet) TakeStarted(namespace string) []string {
 	return k.started[namespace]
 }
 
+// Hold keeps the containers of matching pods from starting until it is released, as a slow image pull would.
+func (k *Kubelet) Hold(matches func(*corev1.Pod) bool) (release func()) {
+	k.holds.Store(&matches, nil)
+	return func() { k.holds.Delete(&matches) }
+}
+
+func (k *Kubelet) isHeld(pod *corev1.Pod) bool {
+	for matches := range k.holds.Range {
+		if (*matches.(*func(*corev1.Pod) bool))(pod) {
+			return true
+		}
+	}
+	return false
+}
+
 // Wipe kills members together, and empties their volumes.
 func (k *Kubelet) Wipe(names etcdnames.Cluster, ordinals ...int32) (err error) {
 	k.mu.Lock()
@@ -154,7 +170,7 @@ func (k *Kubelet) syncPod(ctx context.Context, pod *corev1.Pod, p *process) {
 		status = corev1.ContainerStatus{Name: status.Name, State: corev1.ContainerState{Terminated: p.lastExit}}
 	case p.cmd == nil && p.exits > 2:
 		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
-	case p.cmd == nil && k.start(ctx, p) != nil:
+	case p.cmd == nil && (k.isHeld(pod) || k.start(ctx, p) != nil):
 		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}
 	default:
 		status.State.Running, status.Ready = &corev1.ContainerStateRunning{StartedAt: p.startTime}, p.ready.Load()
