@@ -159,3 +159,23 @@ func (t *TenantCluster) ServingEtcdCluster(resource DedicatedResource) string {
 	}
 	return cmp.Or(t.DedicatedEtcdStatus(resource).ServedBy, resource.ClusterName(t.Name))
 }
+
+// ServingEtcdClusters names the EtcdClusters that have the tenant's data, that of the main etcd first.
+func (t *TenantCluster) ServingEtcdClusters() []string {
+	names := []string{t.ServingEtcdCluster("")}
+	for _, dedicated := range t.Status.DedicatedEtcds {
+		if dedicated.Routed || dedicated.Moved {
+			names = append(names, t.ServingEtcdCluster(dedicated.Resource))
+		}
+	}
+	return names
+}
+
+// MigrationTargets names the EtcdClusters to which whole etcds of the tenant were migrated.
+func (t *TenantCluster) MigrationTargets() []string {
+	names := []string{t.Status.Etcd.ServedBy}
+	for _, dedicated := range t.Status.DedicatedEtcds {
+		names = append(names, dedicated.ServedBy)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}

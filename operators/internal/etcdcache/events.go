@@ -3,7 +3,6 @@ package etcdcache
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -57,12 +56,7 @@ func EnqueueClustersOfTenant() handler.EventHandler {
 	})
 }
 
-// TargetsOf names the EtcdClusters to which whole etcds of a tenant were migrated.
+// TargetsOf is MigrationTargets as an index function.
 func TargetsOf(tenant client.Object) []string {
-	s := &tenant.(*v1alpha1.TenantCluster).Status
-	names := []string{s.Etcd.ServedBy}
-	for _, dedicated := range s.DedicatedEtcds {
-		names = append(names, dedicated.ServedBy)
-	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+	return tenant.(*v1alpha1.TenantCluster).MigrationTargets()
 }

@@ -119,13 +119,7 @@ func specGaps(spec *v1alpha1.TenantClusterSpec) []string {
 
 // etcdGaps returns the production settings that the tenant's EtcdClusters lack. After a migration it checks the target.
 func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatures) (gaps []string) {
-	names := []string{t.ServingEtcdCluster("")}
-	for _, dedicated := range t.Status.DedicatedEtcds {
-		if dedicated.Routed || dedicated.Moved { // This dedicated etcd holds the resource's data.
-			names = append(names, t.ServingEtcdCluster(dedicated.Resource))
-		}
-	}
-	for _, name := range names {
+	for _, name := range t.ServingEtcdClusters() {
 		f := features[client.ObjectKey{Namespace: t.Namespace, Name: name}]
 		gaps = append(gaps, missing(
 			requirement{"an active EtcdBackup of " + name, f.backup},

@@ -35,7 +35,7 @@ func (c *check) checkBackups(ctx context.Context) error {
 		c.removeCondition(v1alpha1.BackupConfiguredCondition)
 		return nil
 	}
-	for i, cluster := range servingClusters(c.tenant) {
+	for i, cluster := range c.tenant.ServingEtcdClusters() {
 		var backups v1alpha1.EtcdBackupList
 		err := c.Client.List(ctx, &backups, client.InNamespace(c.tenant.Namespace), client.MatchingFields{backupIndex: cluster},
 			client.UnsafeDisableDeepCopy)
@@ -50,17 +50,6 @@ func (c *check) checkBackups(ctx context.Context) error {
 	}
 	c.setCondition(tenant.ConditionTrue(v1alpha1.BackupConfiguredCondition, "Configured", "each etcd of the tenant has an active EtcdBackup"))
 	return nil
-}
-
-// servingClusters names the EtcdClusters that have the tenant's data, the main one first.
-func servingClusters(tc *v1alpha1.TenantCluster) []string {
-	names := []string{tc.ServingEtcdCluster("")}
-	for _, dedicated := range tc.Status.DedicatedEtcds {
-		if dedicated.Routed || dedicated.Moved {
-			names = append(names, tc.ServingEtcdCluster(dedicated.Resource))
-		}
-	}
-	return names
 }
 
 func backupGap(backups []v1alpha1.EtcdBackup, needsKeys bool) (reason, message string) {
