@@ -216,7 +216,7 @@ func (r *Reconciler) observeUpgradePolicies(ctx context.Context, o *observation)
 func (r *Reconciler) observeUpgrade(ctx context.Context, o *observation) (any, error) {
 	o.Upgrade.Images = o.objects.Images(o.Etcd.Spec, o.Deployments)
 	upgradestate.AddVersions(&o.Upgrade, o.objects.Pods)
-	checker := upgradestate.Checker{Client: r.Client, Tenant: o.Tenant, Pods: o.objects.Pods}
+	checker := upgradestate.Checker{Client: r.meta(), Tenant: o.Tenant, Pods: o.objects.Pods}
 	return nil, checker.Run(ctx, &o.Upgrade, func() plan.UpgradeRequirements { return plan.UpgradeNeeds(o.Observed, r.Config) })
 }
 

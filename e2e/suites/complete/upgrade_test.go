@@ -115,6 +115,8 @@ func TestUpgradeChecksWhatEtcdsRolloutNeeds(t *testing.T) {
 	}
 	s.Kubectl("delete", "quota", "tight", "-n", tc.Home)
 
+	// The check pod's own size is below this minimum, and the members' is not.
+	tc.ApplyIn(tc.Home, `{apiVersion: v1, kind: LimitRange, metadata: {name: least}, spec: {limits: [{type: Container, min: {memory: 40Mi}}]}}`)
 	patch(`{"etcd":{"extraArgs":[{"name":"auth-token","value":"unknown"}]}}`) // etcd parses it, and rejects it only when it starts.
 	awaitBlocker("Flags", "auth")
 

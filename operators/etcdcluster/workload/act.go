@@ -89,7 +89,7 @@ func (r *Reconciler) restart(ctx context.Context, live *liveSet, step disruption
 
 // startPreflight creates the pod that tries a new template. If admission refuses it, Create returns that error.
 func (r *Reconciler) startPreflight(ctx context.Context, live *liveSet, pod *corev1.Pod) error {
-	if _, err := member.AdmitPreflight(ctx, r.Client, pod, live.Replacement.Size); err != nil {
+	if _, err := member.AdmitPreflight(ctx, r.Client, r.Direct, pod, live.Replacement.Size); err != nil {
 		return err
 	}
 	return agentrun.Create(ctx, r.Client, pod)

@@ -103,7 +103,7 @@ func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcd
 	if t.DryRunErr != nil || p.Preflight == nil {
 		return p, t.DryRunErr
 	}
-	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, p.Preflight, t.Replacement.Size)
+	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, r.Direct, p.Preflight, t.Replacement.Size)
 	if t.PreflightRefusal != "" {
 		return etcdset.Decide(t.Workload), nil
 	}

@@ -13,8 +13,13 @@ import (
 )
 
 // AdmitPreflight sets resources on a preflight pod that pass admission in a dry run, or returns why none do. It tries
-// the pod's own, which fit a tight quota, and then an etcd member's, which satisfy a LimitRange's minimum.
-func AdmitPreflight(ctx context.Context, c client.Client, pod *corev1.Pod, member corev1.ResourceRequirements) (refusal string, _ error) {
+// the least that LimitRanges allow, which fit a tight quota, and then an etcd member's, which any other policy admits.
+func AdmitPreflight(
+	ctx context.Context, c client.Client, direct client.Reader, pod *corev1.Pod, member corev1.ResourceRequirements,
+) (refusal string, _ error) {
+	if err := FitLimitRanges(ctx, direct, pod); err != nil {
+		return "", err
+	}
 	resources := &pod.Spec.Containers[0].Resources
 	for _, size := range []corev1.ResourceRequirements{*resources, member} {
 		*resources = size

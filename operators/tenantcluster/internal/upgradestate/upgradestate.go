@@ -76,7 +76,7 @@ const inspectionTimeout = 10 * time.Second
 
 // Checker gathers what the preflight checks and the backup of one tenant need.
 type Checker struct {
-	Client client.Client
+	Client metacluster.Client
 	Tenant *v1alpha1.TenantCluster
 	Pods   []corev1.Pod
 }
@@ -89,6 +89,9 @@ func (c Checker) Run(ctx context.Context, state *plan.UpgradeState, currentNeeds
 		if err != nil {
 			return err
 		}
+	}
+	if err := member.FitLimitRanges(ctx, c.Client.Direct, needs.CheckPods...); err != nil {
+		return err
 	}
 	for _, pod := range needs.CheckPods {
 		if c.podRefusal(ctx, pod) != "" {
@@ -109,7 +112,7 @@ func (c Checker) Run(ctx context.Context, state *plan.UpgradeState, currentNeeds
 func (c Checker) refusedPods(ctx context.Context, needs plan.UpgradeRequirements) (findings []v1alpha1.UpgradeBlocker) {
 	if etcd := needs.EtcdMember; etcd != nil {
 		pod := etcdset.PreflightPod(tenant.Meta(c.Tenant, etcdnames.ForTenant("").PreflightPod(), ""), *etcd, nil)
-		refusal, err := member.AdmitPreflight(ctx, c.Client, pod, etcd.Containers[0].Resources)
+		refusal, err := member.AdmitPreflight(ctx, c.Client, c.Client.Direct, pod, etcd.Containers[0].Resources)
 		if err != nil {
 			refusal = agentpod.Truncate(err.Error())
 		}
@@ -152,6 +155,9 @@ func (c Checker) inspect(ctx context.Context, from, to string) (blockers []v1alp
 
 // Act creates the check pods, and requests snapshots from EtcdBackups in the given namespace.
 func Act(ctx context.Context, c metacluster.Client, namespace string, steps plan.UpgradeSteps) (errs error) {
+	if err := member.FitLimitRanges(ctx, c.Direct, steps.CheckPods...); err != nil {
+		return err
+	}
 	for _, pod := range steps.CheckPods {
 		if err := c.Create(ctx, pod, client.FieldOwner(metacluster.Owner)); client.IgnoreAlreadyExists(err) != nil {
 			errs = errors.Join(errs, fmt.Errorf("creating pod %s: %w", client.ObjectKeyFromObject(pod), err))
