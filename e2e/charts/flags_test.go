@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 func renderRecommender(t *testing.T, given string) (string, error) {
@@ -84,6 +86,19 @@ func TestConsoleValuesBecomeFlagsAndPermissions(t *testing.T) {
 		made, err := Render(Metapilot, "metapilot-system", component.DefaultVersion, values(t, text))
 		if err != nil || !strings.Contains(made, tc.want) || strings.Contains(made, tc.unwanted) {
 			t.Errorf("%s: want manifests with %q and without %q; error: %v", tc.given, tc.want, tc.unwanted, err)
+		}
+	}
+}
+
+func TestConsoleMayReachEveryEtcdOfATenant(t *testing.T) {
+	made, err := Render(Metapilot, "metapilot-system", component.DefaultVersion,
+		values(t, `{images: {repository: a}, console: {enabled: true, tenantKeys: true}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, resource := range append(v1alpha1.DedicatedResources(), "") {
+		if pod := fmt.Sprintf("%s-%d", resource.Component(), etcdnames.MaxMembers-1); !strings.Contains(made, "- "+pod+"\n") {
+			t.Errorf("the console may not forward a port to %s", pod)
 		}
 	}
 }

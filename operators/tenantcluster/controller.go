@@ -148,7 +148,7 @@ func (r *Reconciler) reportAndRequeue(
 ) (reconcile.Result, error) {
 	tc := o.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
-	telemetry.RecordMetrics(tc, o.Function, o.EtcdCluster)
+	telemetry.RecordMetrics(ctx, r.Client, tc, o.Function)
 	if agentrun.IsDenied(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, status.IgnoreConflict(reportErr)
@@ -191,7 +191,7 @@ func (r *Reconciler) reportNoSecretAccess(
 	conditions.Set(tc, r.Clock.Now(),
 		conditions.Is(v1alpha1.StalledCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()),
 		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))
-	telemetry.RecordMetrics(tc, plan.Function{}, nil)
+	telemetry.RecordMetrics(ctx, r.Client, tc, plan.Function{})
 	result := reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}
 	return result, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
 }

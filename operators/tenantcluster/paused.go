@@ -56,7 +56,7 @@ func (r *Reconciler) monitorPaused(ctx context.Context, tc *v1alpha1.TenantClust
 		before := tc.DeepCopy()
 		tc.Status = plan.PausedStatus(o.Observed, found.Location, r.Config)
 		if hasServed {
-			telemetry.RecordMetrics(tc, o.Function, o.EtcdCluster)
+			telemetry.RecordMetrics(ctx, r.Client, tc, o.Function)
 		}
 		return poll, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/telemetry"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -78,7 +77,6 @@ func (r *Reconciler) repeatPolls(ctx context.Context, tc *v1alpha1.TenantCluster
 			return false
 		}
 	}
-	etcd, err := related.EtcdCluster(ctx, r.Client, tc, "")
-	telemetry.RecordMetrics(tc, o.Function, etcd)
-	return err == nil
+	telemetry.RecordMetrics(ctx, r.Client, tc, o.Function)
+	return true
 }

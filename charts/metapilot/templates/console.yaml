@@ -42,9 +42,13 @@ rules:
   resources: [pods/portforward]
   verbs: [get, create]
   resourceNames:
-  {{- range $cluster := list "etcd" "etcd-events" "etcd-leases" "etcd-pods" }}
+  {{- $dedicated := list "configmaps" "controllerrevisions" "cronjobs" "daemonsets" "deployments" "endpoints" "endpointslices"
+    "events" "jobs" "leases" "nodes" "persistentvolumeclaims" "persistentvolumes" "pods" "replicasets" "secrets"
+    "serviceaccounts" "services" "statefulsets" }}
   {{- range $ordinal := until 5 }}
-  - {{ $cluster }}-{{ $ordinal }}
+  - etcd-{{ $ordinal }}
+  {{- range $dedicated }}
+  - etcd-{{ . }}-{{ $ordinal }}
   {{- end }}
   {{- end }}
 {{- end }}

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
@@ -321,26 +320,5 @@ func TestPlacementReachesEveryPod(t *testing.T) {
 		if pod.NodeSelector["pool"] != "a" || pod.Tolerations[0].Key != "b" || pod.PriorityClassName != "c" || *pod.RuntimeClassName != "d" {
 			t.Errorf("%s lacks the placement: %+v", name, pod)
 		}
-	}
-}
-
-func TestSharedNodeIsReportedOnTheTenant(t *testing.T) {
-	w := configuredWorld(t, "etcd: {members: 3}")
-	w.o.EtcdCluster = &v1alpha1.EtcdCluster{Status: v1alpha1.EtcdClusterStatus{Conditions: []metav1.Condition{
-		tenant.ConditionFalse(v1alpha1.QuorumSpreadCondition, "SharedNode", "etcd-0, etcd-2 share node a"),
-	}}}
-	wantCondition(t, Decide(w.o, w.c), v1alpha1.QuorumSpreadCondition, "False SharedNode: etcd-0, etcd-2")
-}
-
-func TestQuotaIsNotLoweredBelowTheData(t *testing.T) {
-	w := configuredWorld(t, "preset: M")
-	deployed := templatesOf(Decide(w.o, w.c))[Etcd]
-	w.o.Etcd.Spec = &appsv1.StatefulSetSpec{Template: deployed, Replicas: new(int32(1))}
-	w.o.Function.Members[0].DBSize = 3 << 30
-	w.configure(t, "preset: S")
-	p := Decide(w.o, w.c)
-	wantCondition(t, p, v1alpha1.StalledCondition, "QuotaDoesNotFit: etcd's quota is not lowered to 2Gi")
-	if got := valuesOf(templatesOf(p)[Etcd].Spec.Containers[0].Args, config.QuotaFlag); got != "4294967296" {
-		t.Errorf("the quota is %s", got)
 	}
 }

@@ -84,8 +84,9 @@ func exposureOf(o Observed) expose.Input {
 
 func policiesOf(o Observed) netpol.Input {
 	in := netpol.Input{Tenant: o.Tenant, State: o.NetworkPolicy}
-	in.BackendsUnknown = len(o.EtcdGateway.Gateways) > 0 && mainEtcd(o).Status().Gateway == nil
 	for _, e := range allEtcds(o) {
+		_, hasGateway := o.EtcdGateway.Gateways[e.Name()]
+		in.BackendsUnknown = in.BackendsUnknown || hasGateway && e.Status().Gateway == nil
 		in.Backends = append(in.Backends, e.GatewayStatus().Backends...)
 	}
 	return in
@@ -122,11 +123,10 @@ func identityOf(keys credential.Input, main datastore.Etcd) *v1alpha1.TenantIden
 
 func rotationsOf(o Observed) rotation.Input {
 	state := renderOf(o, Config{})
-	main := state.MainEtcd()
 	in := rotation.Input{
 		Now: o.Now, Tenant: o.Tenant, Keys: state.Keys, State: o.Rotation, Findings: o.Function.Findings,
 		HasAPIServer: state.HasAPIServer(), UserEncryption: config.EncryptsItself(state.Configuration(APIServer)),
-		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: main.KnownIdentity()}, AcceptedLosses: map[string]string{},
+		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: state.MainEtcd().KnownIdentity()}, AcceptedLosses: map[string]string{},
 	}
 	for _, component := range Components {
 		if state.ReadyPods(component) == 0 || component != Etcd && !state.Rolled(component) {
@@ -142,7 +142,8 @@ func rotationsOf(o Observed) rotation.Input {
 		return in
 	}
 	in.Wait = runningOperations(o).WaitMessage(disruption.Rotation)
-	for _, c := range []metav1.Condition{healthOf(o).Available(main), state.EtcdHealthy(main)} {
+	healthy, available := healthOf(o).EtcdConditions(state.Etcds)
+	for _, c := range []metav1.Condition{available, healthy} {
 		if c.Status != metav1.ConditionTrue {
 			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))
 		}

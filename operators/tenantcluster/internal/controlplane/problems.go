@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -80,7 +81,7 @@ func (s State) Problems(component string) (all []podstate.Problem) {
 func (s State) pendingCrashLoop(components []string) string {
 	for _, component := range components {
 		for _, p := range s.Problems(component) {
-			if p.Reason == v1alpha1.CrashLoopReason && !p.NeedsUser(s.Now) && slices.Contains(tenant.Components, component) {
+			if p.Reason == v1alpha1.CrashLoopReason && !p.NeedsUser(s.Now) && slices.Contains(tenant.Components, tenant.KindOf(component)) {
 				return "; " + p.Cause + "; " + p.Remedy
 			}
 		}
@@ -109,19 +110,23 @@ func (s State) CreateFailure(component string) CreateFailure {
 
 // dependencyReady reports whether what a component needs in order to start has been ready since the given time.
 func (s State) dependencyReady(component string, since time.Time) bool {
-	if tenant.IsEtcd(component) {
-		return true
+	readyPods := func(dependency string) int32 {
+		return int32(len(slices.DeleteFunc(s.ActivePods(dependency), func(p podstate.Pod) bool { return !p.Ready || p.Since.After(since) })))
 	}
-	dependency, needed := tenant.APIServer, int32(1)
-	if component == tenant.APIServer {
-		dependency, needed = tenant.Etcd, s.MainEtcd().Quorum()
-	}
-	for _, pod := range s.ActivePods(dependency) {
-		if pod.Ready && !pod.Since.After(since) {
-			needed--
+	wasDown := func(e datastore.Etcd) bool {
+		hasQuorum := readyPods(e.Name()) >= e.Quorum()
+		if e.MovedTo() != "" {
+			hasQuorum = tenant.IsTrue(e.ServingStatus().Conditions, v1alpha1.AvailableCondition)
 		}
+		return e.Routed() && (!hasQuorum || !e.ReachableSince(since))
 	}
-	return needed <= 0 && s.MainEtcd().ReachableSince(since)
+	switch {
+	case tenant.IsEtcd(component):
+		return true
+	case component == tenant.APIServer: // It exits at its start if any of its etcds is down.
+		return !slices.ContainsFunc(s.Etcds, wasDown)
+	}
+	return readyPods(tenant.APIServer) > 0 && s.MainEtcd().ReachableSince(since)
 }
 
 // NotReady explains why the pods of a component are not ready.

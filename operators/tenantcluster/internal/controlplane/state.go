@@ -72,8 +72,10 @@ func (s State) HasAPIServer() bool {
 // MainEtcd is the etcd that every tenant has.
 func (s State) MainEtcd() datastore.Etcd { return s.Etcds[0] }
 
-// Restoring reports whether the data of the main etcd is being replaced.
-func (s State) Restoring() bool { return s.MainEtcd().ServingStatus().Lock != nil }
+// Restoring reports whether the data of an etcd that the API servers use is being replaced.
+func (s State) Restoring() bool {
+	return slices.ContainsFunc(s.Etcds, func(e datastore.Etcd) bool { return e.Routed() && e.ServingStatus().Lock != nil })
+}
 
 // Etcd returns false for a component that is not one of the tenant's etcds.
 func (s State) Etcd(component string) (datastore.Etcd, bool) {

@@ -22,9 +22,10 @@ func BackendObjects(in Input) (wanted, unwanted []metav1.Object) {
 	for _, backend := range in.Backends {
 		rules = append(rules, backendRules(in.Tenant, backend)...)
 	}
-	switch spec := in.Tenant.Spec.NetworkPolicy; {
+	switch spec, exists := in.Tenant.Spec.NetworkPolicy, slices.Contains(in.State.Existing, backendsPolicy); {
+	case spec != nil && exists && in.BackendsUnknown: // The policy has rules that cannot be rendered now.
 	case spec == nil || len(rules) == 0:
-		if slices.Contains(in.State.Existing, backendsPolicy) && (spec == nil || !in.BackendsUnknown) {
+		if exists {
 			unwanted = append(unwanted, denyAll(in, backendsPolicy))
 		}
 	case Check(spec) == tenant.Fault{}:

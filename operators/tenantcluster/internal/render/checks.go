@@ -14,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
@@ -110,19 +111,21 @@ func (in Input) quotaFault() tenant.Fault {
 			"that size, and spec.etcd.storage.size is %s; raise it, or lower --%s in spec.etcd.extraArgs",
 			binaryBytes(quota), t.Spec.Preset, &volume, config.QuotaFlag))
 	}
-	for _, m := range in.MainEtcd().Status().Members {
-		if m.DBSizeBytes >= quota && quota < in.deployedQuota() {
-			return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota is not lowered to %s, because %s has "+
-				"%d MiB of data and would refuse writes; keep the preset, or set --%s in spec.etcd.extraArgs",
-				binaryBytes(quota), m.Name, m.DBSizeBytes>>20, config.QuotaFlag))
+	for _, e := range in.Etcds { // They all get the same quota.
+		for _, m := range e.Status().Members {
+			if m.DBSizeBytes >= quota && quota < deployedQuota(e) {
+				return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota is not lowered to %s, because %s has "+
+					"%d MiB of data and would refuse writes; keep the preset, or set --%s in spec.etcd.extraArgs",
+					binaryBytes(quota), m.Name, m.DBSizeBytes>>20, config.QuotaFlag))
+			}
 		}
 	}
 	return tenant.Fault{}
 }
 
-// deployedQuota is the quota in etcd's StatefulSet; 0 if there is none.
-func (in Input) deployedQuota() int64 {
-	set := in.MainEtcd().Deployed.Spec
+// deployedQuota is the quota in an etcd's StatefulSet; 0 if there is none.
+func deployedQuota(e datastore.Etcd) int64 {
+	set := e.Deployed.Spec
 	if set == nil || len(set.Template.Spec.Containers) == 0 {
 		return 0
 	}
@@ -187,18 +190,20 @@ func (in Input) nodeRestrictionEnabled() metav1.Condition {
 		"replaced it; their next rollout adds it, and adding it to that flag in spec.apiServer.extraArgs starts one")
 }
 
-// quorumSpread copies the EtcdCluster's warning that members share a node or a zone. A single member is the user's
-// choice, and gets no warning.
+// quorumSpread copies the first warning of an EtcdCluster that members share a node or a zone. A single member is the
+// user's choice, and gets no warning.
 func (in Input) quorumSpread() metav1.Condition {
-	if cluster := in.MainEtcd().Cluster; cluster != nil && in.Tenant.Spec.Etcd.Members > 1 {
-		if c := tenant.FindCondition(cluster.Status.Conditions, v1alpha1.QuorumSpreadCondition); c != nil {
-			return metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason, Message: c.Message}
-		}
-	}
-	return metav1.Condition{
+	spread := metav1.Condition{
 		Type: v1alpha1.QuorumSpreadCondition, Status: metav1.ConditionUnknown, Reason: "NotApplicable",
 		Message: "etcd has one member, or its EtcdCluster has not reported the members' nodes",
 	}
+	for _, e := range slices.Backward(in.Etcds) {
+		c := tenant.FindCondition(e.Status().Conditions, spread.Type)
+		if c != nil && in.Tenant.Spec.Etcd.Members > 1 && (c.Status == metav1.ConditionFalse || spread.Status != metav1.ConditionFalse) {
+			spread.Status, spread.Reason, spread.Message = c.Status, c.Reason, e.Named(c.Message)
+		}
+	}
+	return spread
 }
 
 // NetworkFitsPreset warns if the pod or Service range is too small for the preset, in cases that the CRD admits.

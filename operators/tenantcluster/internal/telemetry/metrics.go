@@ -2,6 +2,7 @@
 package telemetry
 
 import (
+	"context"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -44,8 +45,8 @@ var (
 
 func init() { metrics.Registry.MustRegister(canarySeconds) }
 
-// RecordMetrics publishes the state of a tenant. Its EtcdCluster may be nil.
-func RecordMetrics(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alpha1.EtcdCluster) {
+// RecordMetrics publishes the state of a tenant. It reads the tenant's EtcdClusters from the cache.
+func RecordMetrics(ctx context.Context, cache client.Reader, tc *v1alpha1.TenantCluster, probe plan.Function) {
 	series := statusGauges.For(tc)
 	defer series.Publish()
 	if tc.Asleep() {
@@ -67,8 +68,15 @@ func RecordMetrics(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alph
 	if probe.Fault == "" {
 		canarySeconds.Observe(probe.Took.Seconds())
 	}
+	var largest int64
+	for _, name := range tc.ServingEtcdClusters() {
+		var ec v1alpha1.EtcdCluster
+		if cache.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: name}, &ec, client.UnsafeDisableDeepCopy) == nil {
+			largest = max(largest, agentrun.LargestDatabase(&ec))
+		}
+	}
 	probeSeries := probeGauges.For(tc)
-	probeSeries.Add(tenantDatabase, float64(agentrun.LargestDatabase(etcd)))
+	probeSeries.Add(tenantDatabase, float64(largest))
 	probeSeries.Publish()
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -72,8 +73,11 @@ func (in Planner) runChecks(r disruption.Running) (failed []FailedCheck, skipped
 	}
 	target, _ := in.checkTarget()
 	podFailures, waiting := in.checkPodResults(in.wantedCheckPods())
-	all := slices.Concat(in.checkControlPlane(), in.checkEtcd(), checkTemplates(target), podFailures,
-		CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
+	all := in.checkControlPlane()
+	for _, e := range in.Etcds {
+		all = append(all, in.checkEtcd(e)...)
+	}
+	all = slices.Concat(all, checkTemplates(target), podFailures, CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
 	var ignored []FailedCheck
 	for _, name := range in.Seen.RefusedCheckPods {
 		message := "admission rejects pod " + name + ", so its image and flags were not tried"
@@ -105,7 +109,8 @@ func CheckOperations(r disruption.Running) (failed []FailedCheck) {
 }
 
 func (in Planner) controlPlaneHealth() []metav1.Condition {
-	return []metav1.Condition{in.Health.Available(in.MainEtcd()), in.Health.ComponentsHealthy()}
+	_, available := in.Health.EtcdConditions(in.Etcds)
+	return []metav1.Condition{available, in.Health.ComponentsHealthy()}
 }
 
 func (in Planner) checkControlPlane() []FailedCheck {
@@ -117,52 +122,34 @@ func (in Planner) checkControlPlane() []FailedCheck {
 	return nil
 }
 
-func (in Planner) checkEtcd() (failed []FailedCheck) {
-	e := in.MainEtcd()
+func (in Planner) checkEtcd(e datastore.Etcd) (failed []FailedCheck) {
 	size, alarm := e.DBSizeAndAlarm()
-	quota, unhealthy := in.etcdQuota(), in.unhealthyEtcd()
-	if c := in.EtcdHealthy(e); e.MovedTo() != "" && c.Status != metav1.ConditionTrue && alarm == "" {
-		unhealthy = c.Message
-	}
-	if unhealthy != "" {
-		failed = append(failed, FailedCheck{Name: v1alpha1.CheckEtcdHealth, Message: unhealthy})
+	switch unready, c := e.Unready(e.Replicas()), in.EtcdHealthy(e); {
+	case e.MovedTo() != "" && c.Status != metav1.ConditionTrue && alarm == "":
+		failed = append(failed, FailedCheck{Name: v1alpha1.CheckEtcdHealth, Message: e.Named(c.Message)})
+	case e.Scaling():
+		failed = append(failed, FailedCheck{Name: v1alpha1.CheckEtcdHealth, Message: e.Named("the number of etcd members is changing")})
+	case len(unready) > 0:
+		failed = append(failed, FailedCheck{Name: v1alpha1.CheckEtcdHealth, Message: "unhealthy: " + strings.Join(unready, ", ")})
 	}
 	if alarm != "" {
 		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdAlarms,
-			"etcd has an active alarm: "+alarm+"; see the status of the tenant's EtcdCluster"))
+			e.Named("etcd has an active alarm: "+alarm+"; see the status of EtcdCluster "+cmp.Or(e.MovedTo(), e.ClusterName()))))
 	}
-	if quota > 0 && size > quota/100*quotaPercent {
-		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdQuota, fmt.Sprintf(
+	if quota := in.etcdQuota(e); quota > 0 && size > quota/100*quotaPercent {
+		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdQuota, e.Named(fmt.Sprintf(
 			"etcd's database uses more than %d%% of its quota of %d MiB; delete objects, or raise --quota-backend-bytes",
-			quotaPercent, quota>>20)))
+			quotaPercent, quota>>20))))
 	}
 	return failed
 }
 
-func (in Planner) unhealthyEtcd() string {
-	e := in.MainEtcd()
-	if e.Scaling() {
-		return "the number of etcd members is changing"
-	}
-	unhealthy := e.Unready(e.Replicas())
-	for _, pod := range in.Seen.Pods {
-		if IsEtcdPod(pod) && pod.Component != tenant.Etcd && !pod.Ready {
-			unhealthy = append(unhealthy, "a member of "+pod.Component)
-		}
-	}
-	if len(unhealthy) == 0 {
-		return ""
-	}
-	slices.Sort(unhealthy)
-	return "unhealthy: " + strings.Join(slices.Compact(unhealthy), ", ")
-}
-
-// etcdQuota is that of the main etcd or, after a migration, of its target. It is 0 for an imported target.
-func (in Planner) etcdQuota() int64 {
+// etcdQuota is that of an etcd or, after a migration, of its target. It is 0 for an imported target.
+func (in Planner) etcdQuota(e datastore.Etcd) int64 {
 	var args []string
-	switch target := in.MainEtcd().Target; {
+	switch target := e.Target; {
 	case target == nil:
-		args = in.Args(tenant.Etcd)
+		args = in.Args(e.Name())
 	case target.Spec.Managed == nil:
 		return 0
 	default:

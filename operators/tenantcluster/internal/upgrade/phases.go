@@ -300,7 +300,7 @@ func (m *upgrader) etcdUpgraded() bool {
 	restarted := m.Status.Phase == v1alpha1.UpgradeEtcd
 	needsHealth := restarted && !SkipsCheck(m.Tenant, v1alpha1.CheckEtcdHealth)
 	for _, pod := range m.Seen.Pods {
-		if IsEtcdPod(pod) && (pod.Version != m.Status.To.Etcd || needsHealth && !pod.Ready) {
+		if tenant.IsEtcd(pod.Component) && (pod.Version != m.Status.To.Etcd || needsHealth && !pod.Ready) {
 			return false
 		}
 	}
@@ -309,9 +309,6 @@ func (m *upgrader) etcdUpgraded() bool {
 	}
 	return m.deployedVersions().Etcd == m.Status.To.Etcd && (!restarted || !slices.ContainsFunc(m.Etcds, unfinished))
 }
-
-// IsEtcdPod reports whether a pod belongs to the main etcd or a dedicated one.
-func IsEtcdPod(pod VersionedPod) bool { return strings.HasPrefix(pod.Component, tenant.Etcd) }
 
 // Describe names an upgrade in a sentence.
 func Describe(u *v1alpha1.UpgradeStatus) string {

@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/internal/versions"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
@@ -158,7 +159,7 @@ func (in Planner) Defers(component string) bool {
 // mayAdvance is false if the upgrade is paused, or the tenant is asleep, scaling etcd, not serving or Stalled.
 func (in Planner) mayAdvance() bool {
 	t := in.Requested
-	return !Spec(t).Paused && t.Awake() && !in.MainEtcd().Scaling() && tenant.Serving(t.Status.Conditions) &&
+	return !Spec(t).Paused && t.Awake() && !slices.ContainsFunc(in.Etcds, datastore.Etcd.Scaling) && tenant.Serving(t.Status.Conditions) &&
 		!tenant.IsTrue(t.Status.Conditions, v1alpha1.StalledCondition)
 }
 
