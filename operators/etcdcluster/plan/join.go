@@ -57,7 +57,7 @@ func (c *cluster) advanceLearner() step {
 	case m.healthy && m.Name != "" && !isLosingVolume(m):
 		request.Operation = Promote
 		return progress(reason, "promoting the learner "+m.name, append(c.revoke(), request)...)
-	case m.Pod.crashedWith(DiskFull):
+	case m.Pod.crashedWith(DiskFull) && c.staysTooSmall(m):
 		return c.diskFull([]member{m})
 	}
 	return progress(reason, fmt.Sprintf("waiting for the learner %s: %s", m.name, c.whyUnhealthy(m)), c.unblockPod(m)...)

@@ -227,7 +227,11 @@ func (c *cluster) unresolved() step { return step{Problem: *cmp.Or(c.Unresolved,
 func (c *cluster) unavailable() step {
 	if voters := c.presumedVoters(); slices.ContainsFunc(voters, c.isUnreachable) {
 		_, causes := c.withCause(voters, c.whyUnhealthy)
-		return progress(UnreachableReason, "etcd may still have quorum; check the cluster DNS and NetworkPolicies: "+causes)
+		suspects := "the cluster DNS and NetworkPolicies"
+		if strings.Contains(causes, "tls: ") {
+			suspects = "the members' certificates"
+		}
+		return progress(UnreachableReason, "etcd may still have quorum; check "+suspects+": "+causes)
 	}
 	if len(c.members) > 0 && !c.imported() {
 		return progress(NoQuorumReason, "etcd has no quorum: "+c.unhealthySummary())

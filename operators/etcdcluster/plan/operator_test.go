@@ -73,7 +73,7 @@ func (w *world) expand(s *slot, bytes int64) {
 		w.history.ExpansionRefused, w.history.ExpansionError = w.now, "the StorageClass does not support resize"
 		return
 	}
-	s.claim.RequestedBytes, s.disk.full = bytes, false
+	s.claim.RequestedBytes, s.disk.full = bytes, s.disk.full && w.slowExpansion
 }
 
 func (w *world) changeMembers(a plan.Action, i int32) {
@@ -136,6 +136,7 @@ var faults = map[string]func(*slot){
 	"lag":          func(s *slot) { s.lagging = true },
 	"stale-peer":   func(s *slot) { s.stalePeer = true },
 	"hide":         func(s *slot) { s.hidden = true },
+	"untrust":      func(s *slot) { s.untrusted = true },
 	"heal":         func(s *slot) { s.crashing, s.partitioned, s.lagging, s.hidden = false, false, false, false },
 	"node-up":      func(s *slot) { s.node.Down = false },
 }

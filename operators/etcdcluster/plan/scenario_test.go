@@ -63,6 +63,7 @@ var settings = map[string]func(*world, int64){
 	"hibernate":       func(w *world, n int64) { w.hibernate = n == 1 },
 	"legacy-template": func(w *world, n int64) { w.legacyTemplate = n == 1 },
 	"expandable":      func(w *world, n int64) { w.expandable = n == 1 },
+	"slow-expansion":  func(w *world, n int64) { w.slowExpansion = n == 1 },
 	"volume":          func(w *world, n int64) { w.volumeBytes = n * mebibyte },
 	"quota":           func(w *world, n int64) { w.quota = n * mebibyte },
 	"live":            func(w *world, n int64) { w.live = n * mebibyte },

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -68,8 +69,30 @@ func (c *cluster) fullVolumes() step {
 }
 
 func (c *cluster) diskFull(members []member) step {
-	return stall(v1alpha1.NoSpaceReason, fmt.Sprintf("%s cannot run, because no space is left on the volume; raise %s, or free "+
-		"space on the volume", strings.Join(names(members), " and "), c.specField("storage.size")))
+	remedy := "raise " + c.specField("storage.size") + ", or free space on the volume"
+	if slices.ContainsFunc(members, c.awaitsExpansion) {
+		remedy = "it has not been expanded yet, and the condition VolumesSized gives the cause"
+	}
+	return stall(v1alpha1.NoSpaceReason,
+		strings.Join(names(members), " and ")+" cannot run, because no space is left on the volume; "+remedy)
+}
+
+// awaitsExpansion reports whether a member's volume is smaller than desired. A new claim is, if the size was ever raised,
+// because the StatefulSet's claim template is immutable.
+func (c *cluster) awaitsExpansion(m member) bool {
+	return m.Claim != nil && m.Claim.RequestedBytes < c.VolumeBytes || isGrowing(m.Claim)
+}
+
+// staysTooSmall reports whether a learner's volume cannot hold the database unless a user acts.
+func (c *cluster) staysTooSmall(learner member) bool {
+	if c.awaitsExpansion(learner) {
+		return c.hasExpansionFailed()
+	}
+	return !c.fitsNewVolume(learner)
+}
+
+func (c *cluster) hasExpansionFailed() bool {
+	return len(c.smallClaims()) > 0 && c.History.ExpansionError != ""
 }
 
 // stuckClaim reports a claim that keeps a member from starting. Once VolumeStuck is reported, claimTimeout is skipped,
@@ -128,7 +151,7 @@ func (c *cluster) growingClaims() []string {
 
 func (c *cluster) volumesSized() metav1.Condition {
 	small, pending := c.smallClaims(), c.growingClaims()
-	if len(small) > 0 && c.History.ExpansionError != "" {
+	if c.hasExpansionFailed() {
 		return falseCondition(v1alpha1.VolumesSizedCondition, ExpansionRefusedReason, "a volume cannot be expanded: "+c.History.ExpansionError+
 			". Set allowVolumeExpansion: true on its StorageClass, or move the data to a new cluster with larger volumes; the expansion is "+
 			"retried every minute")

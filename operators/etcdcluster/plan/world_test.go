@@ -30,7 +30,7 @@ type world struct {
 	grant                           *plan.Grant
 	grantValue                      string
 	legacyTemplate, rollingOut      bool
-	expandable                      bool
+	expandable, slowExpansion       bool
 
 	clusterID, leader uint64
 	members           []plan.Member
@@ -51,6 +51,8 @@ type slot struct {
 	crashing, partitioned, lagging bool
 	// hidden members serve, but the operator cannot connect to them.
 	hidden bool
+	// untrusted members serve, but the operator rejects their certificate.
+	untrusted bool
 	// stalePeer makes the member refuse changes of members until it restarts.
 	stalePeer bool
 	// inconsistent is the result of etcd's initial corruption check.
@@ -166,7 +168,8 @@ func (w *world) removeEnded(i int32) {
 
 func (w *world) runStatefulSet(i int32) {
 	s := &w.slots[i]
-	if s.claim != nil {
+	if s.claim != nil && !w.slowExpansion {
+		s.disk.full = s.disk.full && s.claim.CapacityBytes == s.claim.RequestedBytes
 		s.claim.CapacityBytes = s.claim.RequestedBytes
 	}
 	if s.pod != nil || i >= w.replicas {
@@ -209,6 +212,9 @@ func (w *world) joinIfEmpty(i int32) {
 	}
 	if !m.Learner {
 		w.violate("the voter %s started without its data", m.Name)
+	}
+	if s.disk.full = w.live > s.claim.CapacityBytes; s.disk.full {
+		return
 	}
 	s.disk = disk{memberID: m.ID, damaged: m.Name != ""} // A second empty start panics.
 }
@@ -287,6 +293,9 @@ func (w *world) observe() plan.Observed {
 
 func (w *world) probe(i int32) plan.Probe {
 	s, m := &w.slots[i], w.memberAt(i)
+	if s.untrusted {
+		return plan.Probe{Endpoint: names.ClientURL(i), Error: "authentication handshake failed: tls: failed to verify certificate"}
+	}
 	if !s.isReachable() || s.hidden || m == nil || m.Name == "" {
 		return plan.Probe{Endpoint: names.ClientURL(i), Error: "the request timed out"}
 	}
