@@ -63,6 +63,8 @@ func TestOnAPIServer(t *testing.T) {
 		{"a Deployment's template and pods are sized", sizesADeployment},
 		{"another container of a workload is sized", sizesAnotherContainer},
 		{"a StatefulSet's template and pods are sized", sizesAStatefulSet},
+		{"the target of a migration is rescued at once", rescuesAMigrationTarget},
+		{"the target of a migration has one ClusterScaler", leavesATakenMigrationTargetAlone},
 		{"a workload is sized once behind a cache that lags", sizesOnceBehindALag},
 		{"a workload of any name is sized", sizesAnyName},
 		{"a workload's own GOMEMLIMIT is left alone", ownSoftLimit},

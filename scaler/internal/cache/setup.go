@@ -25,6 +25,7 @@ const (
 	indexByScaler = "spec.scaler"
 	indexByBackup = "metapilot.io/backup"
 	indexByTarget = "spec.targetRef.name"
+	indexByServer = "status.servedBy"
 	// readinessTimeout is half of the time that a kubelet waits for a probe by default.
 	readinessTimeout = 500 * time.Millisecond
 )
@@ -37,6 +38,11 @@ func RecordsOf(scaler string) client.ListOption { return client.MatchingFields{i
 
 // AgentsOf selects the cached pods of an EtcdBackup's agent.
 func AgentsOf(backup string) client.ListOption { return client.MatchingFields{indexByBackup: backup} }
+
+// TenantsServedBy selects the cached TenantClusters that were migrated to an EtcdCluster.
+func TenantsServedBy(cluster string) client.ListOption {
+	return client.MatchingFields{indexByServer: cluster}
+}
 
 // ProfilesOf selects the cached WorkloadProfiles of the workloads with a name.
 func ProfilesOf(workload string) client.ListOption {
@@ -110,6 +116,9 @@ func addIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 				return []string{backup}
 			}
 			return nil
+		}),
+		indexer.IndexField(ctx, &v1alpha1.TenantCluster{}, indexByServer, func(o client.Object) []string {
+			return o.(*v1alpha1.TenantCluster).MigrationTargets()
 		}),
 		indexer.IndexField(ctx, &v1alpha1.ScalingRecord{}, indexByScaler, func(o client.Object) []string {
 			return []string{o.(*v1alpha1.ScalingRecord).Spec.Scaler}

@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -49,15 +50,36 @@ func (m *Mapper) ForWorkload(_ context.Context, o client.Object) []reconcile.Req
 }
 
 // ForNamed is like ForWorkload for an object whose name contains its workload's: the workload, its pods or its profile.
-// It skips the discovered ClusterScalers of other workloads, because one namespace may have hundreds.
-func (m *Mapper) ForNamed(_ context.Context, o client.Object) []reconcile.Request {
+// It skips the discovered ClusterScalers of other workloads, because one namespace may have hundreds. The workload of a
+// migration's target also belongs to the ClusterScaler of the tenant that it serves.
+func (m *Mapper) ForNamed(ctx context.Context, o client.Object) []reconcile.Request {
 	const keptLength = 58 // the API server truncates generateName to this length
 	named := func(w v1alpha1.WorkloadRef) bool {
 		return strings.Contains(o.GetName(), w.Name[:min(len(w.Name), keptLength)])
 	}
-	return requestsFor(slices.DeleteFunc(m.index.ForWorkloads(o.GetNamespace()), func(cs *v1alpha1.ClusterScaler) bool {
+	requests := requestsFor(slices.DeleteFunc(m.index.ForWorkloads(o.GetNamespace()), func(cs *v1alpha1.ClusterScaler) bool {
 		return cs.Annotations[v1alpha1.DiscoveredByAnnotation] != "" && !slices.ContainsFunc(cs.Spec.Workloads, named)
 	}))
+	cluster := o.GetLabels()[v1alpha1.EtcdClusterLabel]
+	if profile, isProfile := o.(*v1alpha1.WorkloadProfile); isProfile {
+		cluster = profile.Spec.TargetRef.Name
+	}
+	return append(requests, m.forMigrationTarget(ctx, o.GetNamespace(), cluster)...)
+}
+
+// forMigrationTarget maps an EtcdCluster, whose StatefulSet has the same name, to the ClusterScalers of the tenant that it serves.
+func (m *Mapper) forMigrationTarget(ctx context.Context, namespace, cluster string) (requests []reconcile.Request) {
+	if cluster == "" {
+		return nil
+	}
+	var tenants v1alpha1.TenantClusterList
+	if err := m.cache.List(ctx, &tenants, client.InNamespace(namespace), cache.TenantsServedBy(cluster), client.UnsafeDisableDeepCopy); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list TenantClusters from the cache")
+	}
+	for i := range tenants.Items {
+		requests = append(requests, m.ForTenant(ctx, &tenants.Items[i])...)
+	}
+	return requests
 }
 
 // ForLabels maps a pod or WorkloadProfile by its tenant labels. Without them it belongs to a plain workload, or
@@ -90,8 +112,13 @@ func (m *Mapper) ForNamespace(ctx context.Context, o client.Object) []reconcile.
 }
 
 // ForCompetitor maps a ClusterScaler to the others with the same target, one of which may now become active.
-func (m *Mapper) ForCompetitor(_ context.Context, o client.Object) []reconcile.Request {
-	return requestsFor(m.index.WithSameTarget(o.(*v1alpha1.ClusterScaler)))
+func (m *Mapper) ForCompetitor(ctx context.Context, o client.Object) []reconcile.Request {
+	cs := o.(*v1alpha1.ClusterScaler)
+	requests := requestsFor(m.index.WithSameTarget(cs))
+	for _, workload := range cs.Spec.Workloads {
+		requests = append(requests, m.forMigrationTarget(ctx, cs.Namespace, workload.Name)...)
+	}
+	return requests
 }
 
 // Pods returns the event handler for pods.

@@ -56,6 +56,7 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	if len(t.Components) > 0 { // tenantComponents has verified it
 		t.Namespace = t.Tenant.Status.Namespace
 	}
+	r.dropTakenTargets(t)
 	stale := func(c Component) bool { return c.Workload != nil && r.writes.CacheIsStale(c.Workload) }
 	t.CacheStale = slices.ContainsFunc(t.Components, stale)
 	return t, err
@@ -138,6 +139,25 @@ func (r *Resolver) followMigration(ctx context.Context, c *Component, tc *v1alph
 		*c = target
 	}
 	return client.IgnoreNotFound(err)
+}
+
+// dropTakenTargets leaves a migration's target to a ClusterScaler that names its StatefulSet, because both would react to
+// the same OOM kill.
+func (r *Resolver) dropTakenTargets(t *Target) {
+	t.Components = slices.DeleteFunc(t.Components, func(c Component) bool {
+		if c.Workload == nil { // Only a target has one.
+			return false
+		}
+		isTarget := func(w v1alpha1.WorkloadRef) bool { return w.Kind == c.Kind && w.Name == c.WorkloadName }
+		for _, other := range r.index.ForWorkloads(c.Namespace) {
+			if other.DeletionTimestamp.IsZero() && slices.ContainsFunc(other.Spec.Workloads, isTarget) {
+				t.Fault = cmp.Or(t.Fault, Fault{ReasonTargetTaken, fmt.Sprintf("ClusterScaler %s already manages StatefulSet %s, "+
+					"to which the component %s was migrated; remove it from that ClusterScaler", other.Name, c.WorkloadName, c.Name)})
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // locateAuxiliary sets the workload, size and pods of a gateway, tunnel server or backup agent. pods are the tenant's.
