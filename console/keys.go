@@ -39,8 +39,8 @@ func (r *request) connectEtcd(field, value string) (*etcdops.Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connecting to etcd: %w", err)
 	}
-	if session.Stale {
-		r.warn("%s serves no linearizable reads, so its data may be outdated.", session.Endpoint)
+	if warning := session.Warning(); warning != "" {
+		r.warn("%s", warning)
 	}
 	return session, nil
 }

@@ -18,6 +18,7 @@ import (
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/streaming/pkg/httpstream"
 	"k8s.io/streaming/pkg/httpstream/spdy"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -175,6 +176,7 @@ func TestEtcdCommands(t *testing.T) {
 	t.Run("restore", f.testRestore)
 	t.Run("promote", f.testPromote)
 	t.Run("export", f.testExport)
+	t.Run("migrated", f.testMigrated)
 	t.Run("qos", f.testQoS) // It turns the gateway on, so it comes last.
 }
 
@@ -259,6 +261,20 @@ func (f etcdFixture) testBackup(t *testing.T) {
 		"backup main --wait=false":     "Requested a snapshot",
 		"backup meta":                  "error: no EtcdBackup",
 		"backup meta --backup nightly": "error: backs up main, not meta",
+	})
+}
+
+// The source of a migration keeps running, with the data that it had at the cutover.
+func (f etcdFixture) testMigrated(t *testing.T) {
+	setGateway := func(status string) {
+		patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"gateway": `+status+`}}`))
+		must(t, f.Status().Patch(t.Context(), &v1alpha1.EtcdCluster{Namespace: "default", Name: "main"}, patch))
+	}
+	setGateway(`{"phase": "Ready", "routes": [{"cluster": "next"}]}`)
+	defer setGateway("null")
+	f.check(t, map[string]string{
+		"backup main --wait=false": "error: moved the data of main to EtcdCluster next",
+		"keys main":                "Warning: main was migrated, and its current data is in EtcdCluster next.",
 	})
 }
 

@@ -59,7 +59,7 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 	if err != nil {
 		return nil, err
 	}
-	tenant := s.keyOwner() // A dedicated etcd has no Secrets, and a rebuild takes the keys from the main one's backup.
+	tenant := s.keyOwner() // A rebuild takes the keys from the backup of the main etcd.
 	s.EncryptedAtRest = tenant != nil && tenant.Spec.Encryption != nil && b.Spec.ClusterRef.Name == tenant.ServingEtcdCluster("")
 	return s, nil
 }

@@ -111,7 +111,6 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.InitialData, s.placement = s.tenant.Spec.InitialData, s.tenant.Spec.Placement
-	s.TenantPaused = apimeta.IsStatusConditionTrue(s.tenant.Status.Conditions, v1alpha1.PausedCondition)
 	if name := s.tenant.Status.Namespace; name != "" && s.target == nil {
 		namespace, err := agentrun.Find[corev1.Namespace](ctx, r.Direct, client.ObjectKey{Name: name})
 		if err != nil {
@@ -129,6 +128,7 @@ func (r *Reconciler) observeServedTenant(ctx context.Context, s *state) error {
 		return nil
 	}
 	s.Workload.ReadTenant(tenant)
+	s.TenantPaused = apimeta.IsStatusConditionTrue(tenant.Status.Conditions, v1alpha1.PausedCondition)
 	if stalled := apimeta.FindStatusCondition(tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
 	}

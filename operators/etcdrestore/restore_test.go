@@ -206,7 +206,16 @@ func (f *fixture) checkServedTenant(backup *v1alpha1.EtcdBackup) {
 	}
 
 	from.CredentialsOnly = true
+	setPaused := func(status string) {
+		patch := `{"status": {"conditions": [{"type": "Paused", "status": "` + status + `", "reason": "Test", "message": "",
+			"lastTransitionTime": "2026-01-01T00:00:00Z"}]}}`
+		tenant := &v1alpha1.TenantCluster{ObjectMeta: meta(fleet, "moved")}
+		must(f.t, f.Status().Patch(f.t.Context(), tenant, client.RawPatch(types.MergePatchType, []byte(patch))))
+	}
+	setPaused("True")
 	restore := f.request("keys", v1alpha1.EtcdRestoreSpec{Backup: &from})
+	f.until(restore, func(ready metav1.Condition) bool { return ready.Reason == "TenantPaused" })
+	setPaused("False")
 	f.until(restore, func(ready metav1.Condition) bool {
 		return strings.Contains(ready.Message, "waiting for the tenant controller")
 	})

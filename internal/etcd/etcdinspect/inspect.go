@@ -111,9 +111,9 @@ func describeCluster(ec *v1alpha1.EtcdCluster, target etcdaccess.Target) check.C
 	if stalled := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		c.Stalled = stalled.Message
 	}
-	if target.Tenant != nil && ec.Spec.Tenant.Resource == "" {
-		c.Tenant = target.Tenant.Name
-		for _, dedicated := range target.Tenant.Status.DedicatedEtcds {
+	if tenant := cmp.Or(target.Serves, target.Tenant); tenant != nil && tenant.ServingEtcdCluster("") == ec.Name {
+		c.Tenant = tenant.Name
+		for _, dedicated := range tenant.Status.DedicatedEtcds {
 			c.Dedicated = append(c.Dedicated, dedicated.Resource)
 		}
 	}

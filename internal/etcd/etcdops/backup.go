@@ -46,6 +46,9 @@ func FindBackup(ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster, 
 func RequestSnapshot(
 	ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, backup string,
 ) (*v1alpha1.EtcdBackup, error) {
+	if moved := ec.RoutedTo(""); moved != "" {
+		return nil, fmt.Errorf("a migration has moved the data of %s to EtcdCluster %s; back up that one", ec.Name, moved)
+	}
 	eb, err := FindBackup(ctx, c, ec, backup)
 	switch {
 	case err != nil:

@@ -27,6 +27,19 @@ type Session struct {
 	Endpoint string
 	// Stale is true if the member could not confirm with a quorum that its data is current.
 	Stale bool
+
+	cluster *v1alpha1.EtcdCluster
+}
+
+// Warning returns a sentence on why the member's data may be outdated, or "".
+func (s *Session) Warning() string {
+	switch moved := s.cluster.RoutedTo(""); {
+	case moved != "":
+		return fmt.Sprintf("%s was migrated, and its current data is in EtcdCluster %s.", s.cluster.Name, moved)
+	case s.Stale:
+		return s.Endpoint + " serves no linearizable reads, so its data may be outdated."
+	}
+	return ""
 }
 
 // Connect connects to the named member. Without a name it takes the first member whose data is current, or else the
@@ -55,7 +68,7 @@ func Connect(
 		for _, endpoint := range endpoints {
 			etcd, err := open(ctx, credentials, endpoint, dial, stale)
 			if err == nil {
-				return &Session{Client: etcd, Endpoint: endpoint, Stale: stale}, nil
+				return &Session{Client: etcd, Endpoint: endpoint, Stale: stale, cluster: ec}, nil
 			}
 			failures = append(failures, endpoint+": "+render.Sanitize(status.Convert(err).Message()))
 		}

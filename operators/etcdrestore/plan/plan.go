@@ -80,7 +80,8 @@ type Observed struct {
 	Workload     Workload `json:"workload"`
 	// Members is indexed by ordinal.
 	Members [etcdnames.MaxMembers]Member `json:"members"`
-	// TenantPaused is true while Cluster API has paused the cluster's tenant. Its members are neither stopped nor started then.
+	// TenantPaused is true while Cluster API has paused the tenant whose data the cluster has. The tenant's own members are
+	// neither stopped nor started then, and its API servers would not get the keys of older data.
 	TenantPaused bool `json:"tenantPaused"`
 	// NoVolumes is true if the members are known to have no PersistentVolumeClaim.
 	NoVolumes bool `json:"noVolumes"`

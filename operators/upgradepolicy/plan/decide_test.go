@@ -106,6 +106,18 @@ func TestCanariesGoFirstAndSoak(t *testing.T) {
 	f.want("", "Ready Idle")
 }
 
+func TestMigratedCanaryTestsNoEtcdVersion(t *testing.T) {
+	f := newFleet(t, []string{"a", "z canary"}, v1alpha1.UpgradePolicySpec{Canaries: &v1alpha1.UpgradeCanaries{Selector: selecting("canary")}})
+	canary, wanted := f.Tenants[1], f.Tenants[0].Status.Upgrade
+	wanted.From.Etcd, wanted.To.Etcd = "v3.6.14", "v3.7.1"
+	canary.Status.Version, canary.Status.Upgrade = canary.Spec.Version, nil
+	canary.Status.Etcd = v1alpha1.EtcdStatus{Version: "v3.7.1", ServedBy: "next"}
+	f.Now = f.Now.Add(time.Hour)
+	f.want("", "Reconciling WaitingForCanaries: 1 waiting: no canary runs etcd v3.7.1")
+	canary.Status.Etcd.ServedBy = ""
+	f.want("a", "Reconciling Upgrading")
+}
+
 func TestFailureStopsTheFleet(t *testing.T) {
 	f := newFleet(t, []string{"a", "b", "c"}, v1alpha1.UpgradePolicySpec{MaxConcurrent: 2})
 	f.want("a b", "Reconciling")

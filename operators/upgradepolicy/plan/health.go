@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -67,7 +68,9 @@ type canaryGate struct {
 func (g *canaryGate) add(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) {
 	g.count++
 	g.newest.Kubernetes = newer(g.newest.Kubernetes, t.Status.Version)
-	g.newest.Etcd = newer(g.newest.Etcd, t.Status.Etcd.Version)
+	if t.Status.Etcd.ServedBy == "" { // After a migration, the tenant's own etcd serves no request.
+		g.newest.Etcd = newer(g.newest.Etcd, t.Status.Etcd.Version)
+	}
 	if found := canaryObstacle(t, p); g.blocker.reason == "" || found.needsUser && !g.blocker.needsUser {
 		g.blocker = found
 	}
@@ -106,8 +109,11 @@ func (g *canaryGate) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obsta
 	case g.blocker.reason != "":
 		return g.blocker
 	case untestedVersion != "":
-		return obstacle{reason: reasonWaitingForCanaries, message: fmt.Sprintf(
-			"no canary runs %s or newer, which %s wants; raise the version of a canary", untestedVersion, t.Name)}
+		message := fmt.Sprintf("no canary runs %s or newer, which %s wants; raise the version of a canary", untestedVersion, t.Name)
+		if strings.HasPrefix(untestedVersion, "etcd") {
+			message += " whose etcd has not been migrated"
+		}
+		return obstacle{reason: reasonWaitingForCanaries, message: message}
 	case now.Before(g.soakedAt):
 		return obstacle{reason: reasonSoaking, message: "the canaries soak until " + g.soakedAt.UTC().Format(time.RFC3339)}
 	}

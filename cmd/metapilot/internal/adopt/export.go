@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -67,6 +68,8 @@ type exporter struct {
 	progress func(string)
 
 	tenant *v1alpha1.TenantCluster
+	// etcdVersions are those of the saved snapshots. A migration's target may be newer than the tenant's own etcd.
+	etcdVersions []string
 }
 
 func (e *exporter) run(ctx context.Context) (err error) {
@@ -198,6 +201,7 @@ func (e *exporter) saveEtcd(ctx context.Context, resource v1alpha1.DedicatedReso
 	if session.Stale {
 		return "Waiting for " + ec.Name + " to have quorum.", nil
 	}
+	e.etcdVersions = append(e.etcdVersions, ec.Status.Version)
 	e.progress("Saving a snapshot of " + ec.Name + ".")
 	return "", saveSnapshot(ctx, session.Client, filepath.Join(e.dir, snapshotFile(resource)))
 }
@@ -221,10 +225,22 @@ func (e *exporter) manifest(ctx context.Context, generation int64) ([]byte, erro
 	}
 	// Export the running versions: a pending upgrade is left to the user, and etcd must be able to read the snapshots.
 	spec := tc.Object["spec"].(object)
-	merge(spec, object{"version": e.tenant.Status.Version, "etcd": object{"version": e.tenant.Status.Etcd.Version}})
+	merge(spec, object{"version": e.tenant.Status.Version, "etcd": object{"version": e.etcdVersion()}})
 	exported := &unstructured.Unstructured{Object: object{"spec": spec}}
 	exported.SetGroupVersionKind(tc.GroupVersionKind())
 	exported.SetName(tc.GetName())
 	exported.SetLabels(tc.GetLabels())
 	return yaml.Marshal(exported.Object)
+}
+
+// etcdVersion returns the version of the tenant's own etcd, unless a snapshot has a newer minor version.
+func (e *exporter) etcdVersion() string {
+	newest := e.tenant.Status.Etcd.Version
+	for _, saved := range e.etcdVersions {
+		have, haveErr := version.ParseGeneric(newest)
+		if need, err := version.ParseGeneric(saved); err == nil && haveErr == nil && need.Minor() > have.Minor() {
+			newest = "v" + need.String()
+		}
+	}
+	return newest
 }

@@ -124,7 +124,8 @@ func TestExportHasEveryEtcdAndCanBeAdopted(t *testing.T) {
 	f.etcd = events.Client()
 	f.put("/registry/events/default/a", "{}")
 	e := f.exporterWith(keysSecret("", encryptionFile),
-		importedEtcd("moved", serving.Endpoints()[0]), importedEtcd("prod-events", events.Endpoints()[0]),
+		importedEtcd("moved", serving.Endpoints()[0])+", status: {version: 3.7.1}",
+		importedEtcd("prod-events", events.Endpoints()[0]),
 		fmt.Sprintf("apiVersion: v1, kind: Secret, data: {%s: %q}, metadata: {namespace: tc-prod, name: %s, labels: {%s: prod, %s: fleet}}",
 			v1alpha1.CredentialsBundleKey, base64.StdEncoding.EncodeToString([]byte(bundle)),
 			v1alpha1.CredentialsBundleSecret, v1alpha1.TenantLabel, v1alpha1.FleetLabel))
@@ -159,6 +160,9 @@ func TestExportHasEveryEtcdAndCanBeAdopted(t *testing.T) {
 	}
 	spec, err := s.spec()
 	f.must(err)
+	if spec.Etcd.Version != "v3.7.1" {
+		t.Errorf("the new tenant has etcd %s, which cannot read the snapshot of the migration's target", spec.Etcd.Version)
+	}
 	if spec.Identity != nil || spec.Hibernate {
 		t.Errorf("the new tenant has the identity %v and hibernate=%t", spec.Identity, spec.Hibernate)
 	}

@@ -39,8 +39,8 @@ func (r *readOptions) connect(cmd *cobra.Command, o *cli.Options, name string) (
 		return nil, err
 	}
 	session, err := etcdops.Connect(cmd.Context(), c, ec, dial, r.member)
-	if err == nil && session.Stale {
-		cli.Progress(cmd)("Warning: " + session.Endpoint + " serves no linearizable reads, so its data may be outdated.")
+	if err == nil && session.Warning() != "" {
+		cli.Progress(cmd)("Warning: " + session.Warning())
 	}
 	return session, err
 }

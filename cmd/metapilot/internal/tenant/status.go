@@ -108,7 +108,8 @@ func tenantsResult(
 func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, headline *explain.Headline, pods []podSummary) {
 	now := time.Now()
 	out.Fields("", cli.Field("Tenant", tc.Namespace+"/"+tc.Name), cli.Field("Version", tc.Status.Version),
-		cli.Field("Pod namespace", tc.Status.Namespace), cli.Field("Status", headline.Summary), cli.Field("Reason", headline.Reason),
+		cli.Field("Pod namespace", tc.Status.Namespace), cli.Field("Migrated to", strings.Join(tc.MigrationTargets(), ", ")),
+		cli.Field("Status", headline.Summary), cli.Field("Reason", headline.Reason),
 		cli.Field("Remedy", headline.Remedy))
 	podTable := render.Table{Empty: "No pods found.", Columns: []render.Column{
 		{Name: "Pod"}, {Name: "Ready"}, {Name: "Restarts"}, {Name: "Requests"}, {Name: "Mem limit"}, {Name: "Usage"},
