@@ -214,6 +214,42 @@ func TestVersionChanges(t *testing.T) {
 	}
 }
 
+func TestQuotaIsNotLoweredBelowTheData(t *testing.T) {
+	const gibibyte = 1 << 30
+	quota := func(value string) []v1alpha1.Arg {
+		if value == "" {
+			return nil
+		}
+		return []v1alpha1.Arg{{Name: "quota-backend-bytes", Value: value}}
+	}
+	for _, tc := range []struct {
+		from, to string
+		data     int64
+		reason   string
+	}{
+		{"8589934592", "4294967296", 3 * gibibyte, RollingOutReason},
+		{"8589934592", "0x80000000", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason},
+		{"8589934592", "", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason},
+		{"8589934592", "0", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason},
+		{"8589934592", "-1", 3 * gibibyte, RollingOutReason},
+		{"-1", "4294967296", 5 * gibibyte, v1alpha1.QuotaDoesNotFitReason},
+		{"1073741824", "", 3 * gibibyte, RollingOutReason}, // It is raised, if not enough.
+	} {
+		o := running("v3.6.8")
+		o.Cluster.Spec.Managed.ExtraArgs = quota(tc.from)
+		deploy(&o)
+		for i := range o.Pods {
+			o.Pods[i].Hash = deployedHash(o)
+		}
+		o.Cluster.Spec.Managed.ExtraArgs, o.Cluster.Status.Members = quota(tc.to), []v1alpha1.EtcdMember{{Name: "db-0", DBSizeBytes: tc.data}}
+		p := passPreflight(o, config)
+		kept := applied[*appsv1.StatefulSet](p).Spec.Template.Annotations[etcdset.HashAnnotation] == deployedHash(o)
+		if p.Condition.Reason != tc.reason || kept != (tc.reason != RollingOutReason) {
+			t.Errorf("from %q to %q: got %+v, and the template is kept: %t", tc.from, tc.to, p.Condition, kept)
+		}
+	}
+}
+
 func TestReplicasFollowTheMembershipControllerDespiteProblems(t *testing.T) {
 	o := running("v3.6.8")
 	o.Cluster.Spec.Managed.ExtraArgs = []v1alpha1.Arg{{Name: "data-dir", Value: "/x"}}

@@ -61,6 +61,11 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 	if err := podspec.CheckPlacement(ec.Spec.Managed.Placement); err != nil {
 		return corev1.PodTemplateSpec{}, problem{Reason: v1alpha1.InvalidPlacementReason, Message: "spec.managed.placement." + err.Error()}
 	}
+	if why := etcdset.CheckQuotaChange(etcdset.ReadDeployed(o.StatefulSet), ec.Status.Members, flags); why != "" {
+		return corev1.PodTemplateSpec{}, problem{
+			Reason: v1alpha1.QuotaDoesNotFitReason, Message: why + "; raise quota-backend-bytes in spec.managed.extraArgs, or delete data first",
+		}
+	}
 	t := corev1.PodTemplateSpec{
 		Labels: Labels(ec), Annotations: map[string]string{tenantplan.VersionAnnotation: ec.Spec.Managed.Version},
 		Spec: corev1.PodSpec{

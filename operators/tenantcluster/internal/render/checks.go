@@ -14,7 +14,6 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
@@ -96,41 +95,29 @@ func PlacementFault(t *v1alpha1.TenantCluster) tenant.Fault {
 	return tenant.Fault{}
 }
 
-// quotaFault checks etcd's quota against its data and its volume. The volume needs twice the quota, because a
-// defragmentation copies the database. For compatibility, the volume is checked only if the preset sets a quota.
+// quotaFault checks the quota, which all etcds share, against their data and volumes. A volume needs twice the quota, because
+// a defragmentation copies the database. For compatibility, the volume is checked only if the preset sets a quota.
 func (in Input) quotaFault() tenant.Fault {
 	t := in.Tenant
 	presetQuota := sizing.Presets[t.Spec.Preset].Flags[tenant.Etcd][config.QuotaFlag]
-	userQuota := config.UserFlags(t, tenant.Etcd).Last(config.QuotaFlag)
-	quota, err := strconv.ParseInt(cmp.Or(userQuota, presetQuota, fmt.Sprint(config.DefaultQuota)), 0, 64)
-	if err != nil || quota <= 0 { // The preflight pod reports a parse error. etcd treats 0 or less specially.
-		return tenant.Fault{}
-	}
-	if volume := t.Spec.Etcd.Storage.Size; presetQuota != "" && volume.Value()/2 < quota {
+	value := cmp.Or(config.UserFlags(t, tenant.Etcd).Last(config.QuotaFlag), presetQuota, fmt.Sprint(config.DefaultQuota))
+	quota, err := strconv.ParseInt(value, 0, 64) // The preflight pod reports an error.
+	if volume := t.Spec.Etcd.Storage.Size; err == nil && presetQuota != "" && volume.Value()/2 < quota {
 		return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota of %s (preset %s) needs a volume of twice "+
 			"that size, and spec.etcd.storage.size is %s; raise it, or lower --%s in spec.etcd.extraArgs",
 			binaryBytes(quota), t.Spec.Preset, &volume, config.QuotaFlag))
 	}
-	for _, e := range in.Etcds { // They all get the same quota.
-		for _, m := range e.Status().Members {
-			if m.DBSizeBytes >= quota && quota < deployedQuota(e) {
-				return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota is not lowered to %s, because %s has "+
-					"%d MiB of data and would refuse writes; keep the preset, or set --%s in spec.etcd.extraArgs",
-					binaryBytes(quota), m.Name, m.DBSizeBytes>>20, config.QuotaFlag))
+	for _, e := range in.Etcds {
+		if why := etcdset.CheckQuotaChange(e.Deployed, e.Status().Members, []string{"--" + config.QuotaFlag + "=" + value}); why != "" {
+			remedy := "keep the preset, or set --" + config.QuotaFlag + " in spec.etcd.extraArgs"
+			if e.MovedTo() != "" {
+				remedy = fmt.Sprintf("it is unused since its migration, so empty it with \"metapilot etcd restore %s --namespace %s --empty\"",
+					e.ClusterName(), t.Namespace)
 			}
+			return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, why+"; "+remedy)
 		}
 	}
 	return tenant.Fault{}
-}
-
-// deployedQuota is the quota in an etcd's StatefulSet; 0 if there is none.
-func deployedQuota(e datastore.Etcd) int64 {
-	set := e.Deployed.Spec
-	if set == nil || len(set.Template.Spec.Containers) == 0 {
-		return 0
-	}
-	quota, _ := strconv.ParseInt(config.ParseArgs(set.Template.Spec.Containers[0].Args).Last(config.QuotaFlag), 0, 64)
-	return quota
 }
 
 func binaryBytes(n int64) string { return resource.NewQuantity(n, resource.BinarySI).String() }
