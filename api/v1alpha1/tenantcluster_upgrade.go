@@ -30,7 +30,7 @@ type TenantUpgrade struct {
 	// +listType=set
 	// +optional
 	SkipChecks []UpgradeCheck `json:"skipChecks,omitempty"`
-	// RequireBackup blocks upgrades while the tenant has no active EtcdBackup. If unset, a tenant without one is
+	// RequireBackup blocks upgrades while an etcd with the tenant's data has no active EtcdBackup. If unset, such an etcd is
 	// upgraded without a backup.
 	//
 	// +optional

@@ -128,7 +128,9 @@ func (r *Reconciler) observeServedTenant(ctx context.Context, s *state) error {
 		return nil
 	}
 	s.Workload.ReadTenant(tenant)
-	s.TenantPaused = apimeta.IsStatusConditionTrue(tenant.Status.Conditions, v1alpha1.PausedCondition)
+	if s.tenant != nil || s.Restore.Status.Phase == v1alpha1.RestoreVerifying { // A pause does not hold the members of a target.
+		s.TenantPaused = apimeta.IsStatusConditionTrue(tenant.Status.Conditions, v1alpha1.PausedCondition)
+	}
 	if stalled := apimeta.FindStatusCondition(tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
 	}

@@ -3474,7 +3474,7 @@ spec:
                     type: string
                   requireBackup:
                     description: |-
-                      RequireBackup blocks upgrades while the tenant has no active EtcdBackup. If unset, a tenant without one is
+                      RequireBackup blocks upgrades while an etcd with the tenant's data has no active EtcdBackup. If unset, such an etcd is
                       upgraded without a backup.
                     type: boolean
                   skipChecks:

@@ -71,7 +71,7 @@ func (c *cluster) fullVolumes() step {
 func (c *cluster) diskFull(members []member) step {
 	remedy := "raise " + c.specField("storage.size") + ", or free space on the volume"
 	if slices.ContainsFunc(members, c.awaitsExpansion) {
-		remedy = "it has not been expanded yet, and the condition VolumesSized gives the cause"
+		remedy = "see the condition VolumesSized for why it has not been expanded yet, or free space on the volume"
 	}
 	return stall(v1alpha1.NoSpaceReason,
 		strings.Join(names(members), " and ")+" cannot run, because no space is left on the volume; "+remedy)

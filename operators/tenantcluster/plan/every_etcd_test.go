@@ -86,6 +86,15 @@ func (w etcdWorld) migrate() *v1alpha1.EtcdCluster {
 	return target
 }
 
+// upgradeBlockers raises the version, and returns the checks that fail.
+func (w etcdWorld) upgradeBlockers() []v1alpha1.UpgradeBlocker {
+	w.o.Tenant.Spec.Version = "v1.36.9"
+	for range 2 {
+		w.o.Tenant.Status = Decide(w.o, w.c).Status
+	}
+	return w.o.Tenant.Status.Upgrade.BlockedBy
+}
+
 func TestQuotaIsNotLoweredBelowTheDataOfAnyEtcd(t *testing.T) {
 	forEachEtcd(t, "preset: M", func(t *testing.T, w etcdWorld) {
 		w.members[0].DBSize = 3 << 30
@@ -120,11 +129,7 @@ func TestUpgradeChecksEveryEtcd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			forEachEtcd(t, "etcd: {members: 3}", func(t *testing.T, w etcdWorld) {
 				test.cause(w)
-				w.o.Tenant.Spec.Version = "v1.36.9"
-				for range 2 {
-					w.o.Tenant.Status = Decide(w.o, w.c).Status
-				}
-				got := w.o.Tenant.Status.Upgrade.BlockedBy
+				got := w.upgradeBlockers()
 				if test.want == "" && len(got) == 0 {
 					return
 				}
@@ -133,6 +138,33 @@ func TestUpgradeChecksEveryEtcd(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestRequiredBackupCoversEveryEtcd(t *testing.T) {
+	forEachEtcd(t, "upgrade: {requireBackup: true}", func(t *testing.T, w etcdWorld) {
+		for _, e := range allEtcds(w.o) {
+			if e.Name() != w.name {
+				w.o.Upgrade.Backups = []v1alpha1.EtcdBackup{{Spec: v1alpha1.EtcdBackupSpec{ClusterRef: v1alpha1.EtcdClusterRef{Name: e.ClusterName()}}}}
+			}
+		}
+		if got := w.upgradeBlockers(); len(got) != 1 || !strings.Contains(got[0].Message, "EtcdCluster "+w.cluster.Name+";") {
+			t.Errorf("blockedBy = %v", got)
+		}
+	})
+}
+
+func TestEtcdThatHasNotStartedBlocksNoUpgradeOrRotation(t *testing.T) {
+	w := etcdWorld{world: worldWithPodsEtcd(t, "etcd: {dedicated: [pods]}"), name: "etcd-pods"}
+	w.losePod()
+	w.o.Tenant.Status.DedicatedEtcds[0].DedicatedEtcd, w.o.DedicatedEtcd.Clusters = v1alpha1.DedicatedEtcd{Resource: "pods"}, nil
+	w.o.Rotation.Keyring = keyring.New("id")
+	if got := rotationsOf(withSimulatedClusters(w.o, Plan{})).Unhealthy; got != "" {
+		t.Errorf("a rotation is %s", got)
+	}
+	w.o.Rotation.Keyring = nil
+	if got := w.upgradeBlockers(); slices.ContainsFunc(got, func(b v1alpha1.UpgradeBlocker) bool { return b.Name == v1alpha1.CheckEtcdHealth }) {
+		t.Errorf("blockedBy = %v", got)
 	}
 }
 

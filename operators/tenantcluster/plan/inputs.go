@@ -142,7 +142,7 @@ func rotationsOf(o Observed) rotation.Input {
 		return in
 	}
 	in.Wait = runningOperations(o).WaitMessage(disruption.Rotation)
-	healthy, available := healthOf(o).EtcdConditions(state.Etcds)
+	healthy, available := healthOf(o).EtcdConditions(slices.DeleteFunc(state.Etcds, func(e datastore.Etcd) bool { return !e.HasData() }))
 	for _, c := range []metav1.Condition{available, healthy} {
 		if c.Status != metav1.ConditionTrue {
 			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))

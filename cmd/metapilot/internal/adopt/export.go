@@ -223,6 +223,10 @@ func (e *exporter) manifest(ctx context.Context, generation int64) ([]byte, erro
 	for _, field := range dropped {
 		unstructured.RemoveNestedField(tc.Object, "spec", field)
 	}
+	if e.etcdVersion() != e.tenant.Status.Etcd.Version && e.tenant.Spec.Etcd.Image != "" {
+		e.progress("Warning: spec.etcd.image is not exported, because the data needs etcd " + e.etcdVersion() + ".")
+		unstructured.RemoveNestedField(tc.Object, "spec", "etcd", "image")
+	}
 	// Export the running versions: a pending upgrade is left to the user, and etcd must be able to read the snapshots.
 	spec := tc.Object["spec"].(object)
 	merge(spec, object{"version": e.tenant.Status.Version, "etcd": object{"version": e.etcdVersion()}})

@@ -129,7 +129,7 @@ func TestExportHasEveryEtcdAndCanBeAdopted(t *testing.T) {
 		fmt.Sprintf("apiVersion: v1, kind: Secret, data: {%s: %q}, metadata: {namespace: tc-prod, name: %s, labels: {%s: prod, %s: fleet}}",
 			v1alpha1.CredentialsBundleKey, base64.StdEncoding.EncodeToString([]byte(bundle)),
 			v1alpha1.CredentialsBundleSecret, v1alpha1.TenantLabel, v1alpha1.FleetLabel))
-	e.tenant.Status.Etcd.ServedBy = "moved"
+	e.tenant.Status.Etcd.ServedBy, e.tenant.Spec.Etcd.Image = "moved", "example.org/etcd:3.6.5"
 	f.must(e.client.Update(t.Context(), e.tenant))
 	e.dir = filepath.Join(e.dir, "new")
 	f.must(e.run(t.Context()))
@@ -160,8 +160,8 @@ func TestExportHasEveryEtcdAndCanBeAdopted(t *testing.T) {
 	}
 	spec, err := s.spec()
 	f.must(err)
-	if spec.Etcd.Version != "v3.7.1" {
-		t.Errorf("the new tenant has etcd %s, which cannot read the snapshot of the migration's target", spec.Etcd.Version)
+	if spec.Etcd.Version != "v3.7.1" || spec.Etcd.Image != "" {
+		t.Errorf("the new tenant has the etcd %+v, which cannot read the snapshot of the migration's target", spec.Etcd)
 	}
 	if spec.Identity != nil || spec.Hibernate {
 		t.Errorf("the new tenant has the identity %v and hibernate=%t", spec.Identity, spec.Hibernate)

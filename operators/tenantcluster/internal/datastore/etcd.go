@@ -79,6 +79,9 @@ func (e Etcd) Routed() bool {
 	return e.Resource == "" || e.Tenant.DedicatedEtcdStatus(e.Resource).Routed
 }
 
+// HasData reports whether this etcd has data of the tenant. The target of a split has none until the cutover.
+func (e Etcd) HasData() bool { return e.Routed() || e.Tenant.DedicatedEtcdStatus(e.Resource).Moved }
+
 // Initialized reports whether clients may have written to this etcd.
 func (e Etcd) Initialized() bool {
 	if e.Resource != "" {

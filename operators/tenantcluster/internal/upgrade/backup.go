@@ -16,15 +16,16 @@ import (
 // UpgradeBackupGrace is how long the snapshot may take before the tenant is Stalled. The upgrade keeps waiting.
 const UpgradeBackupGrace = 10 * time.Minute
 
-const noBackupMessage = "the tenant has no EtcdBackup that is not suspended"
-
-// CheckBackupExists fails for a tenant that requires a backup and cannot take one.
+// CheckBackupExists fails for a tenant that requires a backup, and cannot take one of each etcd that has its data.
 func CheckBackupExists(t *v1alpha1.TenantCluster, backups []v1alpha1.EtcdBackup) []FailedCheck {
-	if len(backups) > 0 || !Spec(t).RequireBackup {
+	missing := slices.DeleteFunc(t.ServingEtcdClusters(), func(cluster string) bool {
+		return slices.ContainsFunc(backups, func(b v1alpha1.EtcdBackup) bool { return b.Spec.ClusterRef.Name == cluster })
+	})
+	if len(missing) == 0 || !Spec(t).RequireBackup {
 		return nil
 	}
-	return []FailedCheck{StallingCheck(v1alpha1.CheckBackup,
-		"spec.upgrade.requireBackup is set, and "+noBackupMessage+"; create or resume one")}
+	return []FailedCheck{StallingCheck(v1alpha1.CheckBackup, "spec.upgrade.requireBackup is set, and no active EtcdBackup "+
+		"refers to EtcdCluster "+strings.Join(missing, " or ")+"; create or resume one")}
 }
 
 // backUp requests a snapshot from each active EtcdBackup, and starts the rollout once all are stored.
@@ -54,7 +55,7 @@ func (m *upgrader) backUp() {
 		m.Status.Message, m.Status.BlockedBy = "waiting for a snapshot from EtcdBackup "+strings.Join(waiting, " and "), nil
 		return
 	}
-	m.Status.Backup = cmp.Or(strings.Join(stored, "; "), "none, because "+noBackupMessage)
+	m.Status.Backup = cmp.Or(strings.Join(stored, "; "), "none, because the tenant has no EtcdBackup that is not suspended")
 	m.rollOut()
 }
 

@@ -75,7 +75,9 @@ func (in Planner) runChecks(r disruption.Running) (failed []FailedCheck, skipped
 	podFailures, waiting := in.checkPodResults(in.wantedCheckPods())
 	all := in.checkControlPlane()
 	for _, e := range in.Etcds {
-		all = append(all, in.checkEtcd(e)...)
+		if e.HasData() || len(e.Pods) > 0 { // An etcd that was added with the new version waits for the upgrade.
+			all = append(all, in.checkEtcd(e)...)
+		}
 	}
 	all = slices.Concat(all, checkTemplates(target), podFailures, CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
 	var ignored []FailedCheck
