@@ -37,15 +37,15 @@ func rescuesAMigrationTarget(t *testing.T, w *world) {
 }
 
 func leavesATakenMigrationTargetAlone(t *testing.T, w *world) {
-	member := w.migratedTenant(t, "shared")
-	own := w.scalerOf(t, "shared-next", "{workloads: [{kind: StatefulSet, name: shared-next, container: etcd}]}")
-	w.awaitStalled(t, "shared", "ClusterScaler shared-next already manages StatefulSet shared-next")
+	member := w.migratedTenant(t, "twice-scaled")
+	own := w.scalerOf(t, "twice-scaled-next", "{workloads: [{kind: StatefulSet, name: twice-scaled-next, container: etcd}]}")
+	w.awaitStalled(t, "twice-scaled", "ClusterScaler twice-scaled-next already manages StatefulSet twice-scaled-next")
 	w.kill(t, member)
 	w.awaitInPlace(t, member, "768Mi")
-	w.awaitRecord(t, "shared-next", "Up", 1)
-	if records := w.records(t, "shared"); len(records) > 0 {
+	w.awaitRecord(t, "twice-scaled-next", "Up", 1)
+	if records := w.records(t, "twice-scaled"); len(records) > 0 {
 		t.Errorf("the tenant's ClusterScaler has decided%s", words(records))
 	}
 	w.remove(t, own)
-	w.awaitStalled(t, "shared", "")
+	w.awaitStalled(t, "twice-scaled", "")
 }
