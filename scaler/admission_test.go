@@ -301,6 +301,9 @@ func (w *world) reset(t *testing.T, name string, pod *corev1.Pod) *corev1.Pod {
 	t.Helper()
 	w.apply(t, fmt.Sprintf(manifestOfDeployment, name, "web", smallResources))
 	w.awaitStalled(t, name, "flux overwrote the autoscaled size")
+	// The scaler's writes have to end first: the API server completes a deletion that a patch runs into by name, which can
+	// remove the next pod.
+	w.looks(t, pod, 2)
 	w.remove(t, pod)
 	return w.podOfWorkload(t, name, size("50m", "96Mi", "512Mi"))
 }
