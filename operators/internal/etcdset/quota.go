@@ -32,15 +32,15 @@ func quotaOf(args []string) int64 {
 }
 
 // CheckQuotaChange returns why the members must not get the quota in args, or "". The preflight pod cannot find that out,
-// because it has no data.
+// because it has no data. A tenth of the quota has to stay free, or the next writes would raise the NOSPACE alarm.
 func CheckQuotaChange(deployed Deployed, members []v1alpha1.EtcdMember, args []string) string {
 	if deployed.Spec == nil {
 		return ""
 	}
 	quota, current := quotaOf(args), etcdContainer(&deployed.Spec.Template.Spec)
 	for _, m := range members {
-		if current != nil && m.DBSizeBytes >= quota && quota < quotaOf(current.Args) {
-			return fmt.Sprintf("etcd's quota is not lowered to %s, because %s has %d MiB of data and would refuse writes",
+		if current != nil && m.DBSizeBytes > quota/10*9 && quota < quotaOf(current.Args) {
+			return fmt.Sprintf("etcd's quota is not lowered to %s, because %s has a database file of %d MiB, which is over 90%% of that",
 				resource.NewQuantity(quota, resource.BinarySI), m.Name, m.DBSizeBytes>>20)
 		}
 	}

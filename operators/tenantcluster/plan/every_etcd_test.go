@@ -100,7 +100,7 @@ func TestQuotaIsNotLoweredBelowTheDataOfAnyEtcd(t *testing.T) {
 		w.members[0].DBSize = 3 << 30
 		w.configure(t, "preset: S")
 		p := Decide(w.o, w.c)
-		wantCondition(t, p, v1alpha1.StalledCondition, "QuotaDoesNotFit: etcd's quota is not lowered to 2Gi, because "+w.name+"-0 has 3072 MiB")
+		wantCondition(t, p, v1alpha1.StalledCondition, "QuotaDoesNotFit: etcd's quota is not lowered to 2Gi, because "+w.name+"-0 has a database file of 3072 MiB")
 		for _, name := range []string{Etcd, "etcd-pods"} {
 			if got := valuesOf(templatesOf(p)[name].Spec.Containers[0].Args, config.QuotaFlag); got != "4294967296" {
 				t.Errorf("the quota of %s is %s", name, got)

@@ -228,6 +228,7 @@ func TestQuotaIsNotLoweredBelowTheData(t *testing.T) {
 		reason   string
 	}{
 		{"8589934592", "4294967296", 3 * gibibyte, RollingOutReason},
+		{"8589934592", "3300000000", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason}, // The next writes would reach it.
 		{"8589934592", "0x80000000", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason},
 		{"8589934592", "", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason},
 		{"8589934592", "0", 3 * gibibyte, v1alpha1.QuotaDoesNotFitReason},

@@ -63,7 +63,9 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 	}
 	if why := etcdset.CheckQuotaChange(etcdset.ReadDeployed(o.StatefulSet), ec.Status.Members, flags); why != "" {
 		return corev1.PodTemplateSpec{}, problem{
-			Reason: v1alpha1.QuotaDoesNotFitReason, Message: why + "; raise quota-backend-bytes in spec.managed.extraArgs, or delete data first",
+			Reason: v1alpha1.QuotaDoesNotFitReason,
+			Message: why + "; set a higher quota-backend-bytes in spec.managed.extraArgs, or first delete data, compact the history " +
+				"and defragment the members",
 		}
 	}
 	t := corev1.PodTemplateSpec{

@@ -109,7 +109,7 @@ func (in Input) quotaFault() tenant.Fault {
 	}
 	for _, e := range in.Etcds {
 		if why := etcdset.CheckQuotaChange(e.Deployed, e.Status().Members, []string{"--" + config.QuotaFlag + "=" + value}); why != "" {
-			remedy := "keep the preset, or set --" + config.QuotaFlag + " in spec.etcd.extraArgs"
+			remedy := "set a higher " + config.QuotaFlag + " in spec.etcd.extraArgs, or a larger preset without that flag"
 			if e.MovedTo() != "" {
 				remedy = fmt.Sprintf("it is unused since its migration, so empty it with \"metapilot etcd restore %s --namespace %s --empty\"",
 					e.ClusterName(), t.Namespace)
