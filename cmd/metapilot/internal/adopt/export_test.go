@@ -160,11 +160,10 @@ func TestExportHasEveryEtcdAndCanBeAdopted(t *testing.T) {
 	}
 	spec, err := s.spec()
 	f.must(err)
-	if spec.Etcd.Version != "v3.7.1" || spec.Etcd.Image != "" {
-		t.Errorf("the new tenant has the etcd %+v, which cannot read the snapshot of the migration's target", spec.Etcd)
-	}
-	if spec.Identity != nil || spec.Hibernate {
-		t.Errorf("the new tenant has the identity %v and hibernate=%t", spec.Identity, spec.Hibernate)
+	const want = `etcd v3.7.1, image "", identity <nil>, hibernate false` // An older etcd cannot read the target's snapshot.
+	got := fmt.Sprintf("etcd %s, image %q, identity %v, hibernate %t", spec.Etcd.Version, spec.Etcd.Image, spec.Identity, spec.Hibernate)
+	if got != want {
+		t.Errorf("the new tenant has %s, want %s", got, want)
 	}
 }
 
