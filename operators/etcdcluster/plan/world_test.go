@@ -213,7 +213,8 @@ func (w *world) joinIfEmpty(i int32) {
 	if !m.Learner {
 		w.violate("the voter %s started without its data", m.Name)
 	}
-	if s.disk.full = w.live > s.claim.CapacityBytes; s.disk.full {
+	s.disk.full = w.live > s.claim.CapacityBytes
+	if s.disk.full {
 		return
 	}
 	s.disk = disk{memberID: m.ID, damaged: m.Name != ""} // A second empty start panics.
