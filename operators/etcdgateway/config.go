@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 )
 
 const (
@@ -56,8 +57,7 @@ func QuotaBytes(ec *v1alpha1.EtcdCluster, t etcdaccess.Target) int64 {
 
 func quotaFlag(args []v1alpha1.Arg) *resource.Quantity {
 	for _, arg := range args {
-		var bytes int64
-		if arg.Name == "quota-backend-bytes" && json.Unmarshal([]byte(arg.Value), &bytes) == nil && bytes > 0 {
+		if bytes := etcdflags.ParseQuota(arg.Value); arg.Name == etcdflags.QuotaFlag && bytes != etcdflags.NoQuota {
 			return resource.NewQuantity(min(bytes, 1<<50), resource.BinarySI)
 		}
 	}

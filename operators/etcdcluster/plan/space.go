@@ -8,12 +8,11 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 )
 
 const (
 	mebibyte = 1 << 20
-	// defaultQuota is etcd's own default.
-	defaultQuota = 2048 * mebibyte
 	// largestRequest is etcd's default limit for one request.
 	largestRequest = 3 * mebibyte / 2
 	// minWaste is the least unused space in a database that justifies blocking a member for a defragmentation.
@@ -89,7 +88,7 @@ func (c *cluster) noSpace() step {
 
 // fitsQuota reports whether a database of the given size leaves enough headroom that the alarm does not return at once.
 func fitsQuota(m member, size int64) bool {
-	quota := cmp.Or(m.probe.Quota, defaultQuota)
+	quota := cmp.Or(m.probe.Quota, etcdflags.DefaultQuota)
 	return quota < 0 || size <= quota-min(quota/2, max(quota/20, largestRequest))
 }
 
@@ -131,7 +130,7 @@ func (c *cluster) quotaExceeded(m member) step {
 	}
 	return stall(v1alpha1.NoSpaceReason, fmt.Sprintf("%s, and compacting and defragmenting did not bring %s far enough below "+
 		"its quota of %d bytes; %s, or delete data. The alarm is then cleared automatically",
-		alarm, m.name, cmp.Or(m.probe.Quota, defaultQuota), remedy))
+		alarm, m.name, cmp.Or(m.probe.Quota, etcdflags.DefaultQuota), remedy))
 }
 
 // specField names a field where the user sets it.

@@ -78,13 +78,13 @@ func (m Member) managed() map[string]string {
 
 func (m Member) defaults() map[string]string {
 	flags := map[string]string{
-		"quota-backend-bytes": fmt.Sprint(int64(2) << 30),
-		"snapshot-count":      "10000",
-		"heartbeat-interval":  "100",
-		"election-timeout":    "1000",
-		"tls-min-version":     "TLS1.2",
-		progressFlag:          "1m",
-		gatesFlag:             "CompactHashCheck=true,InitialCorruptCheck=true",
+		QuotaFlag:            fmt.Sprint(DefaultQuota),
+		"snapshot-count":     "10000",
+		"heartbeat-interval": "100",
+		"election-timeout":   "1000",
+		"tls-min-version":    "TLS1.2",
+		progressFlag:         "1m",
+		gatesFlag:            "CompactHashCheck=true,InitialCorruptCheck=true",
 	}
 	if m.Without.HashChecks {
 		flags[gatesFlag] = "InitialCorruptCheck=true"

@@ -4,7 +4,6 @@ package restorefit
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -14,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdflags"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/versions"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -76,7 +76,9 @@ func (l *Limits) ReadSpec(ec *v1alpha1.EtcdCluster, owner *v1alpha1.TenantCluste
 		l.VolumeBytes = owner.Spec.Etcd.Storage.Size.Value()
 		l.EtcdVersion, args = tenantplan.DesiredEtcd(owner)
 	}
-	l.readQuota(args)
+	if args != nil { // An imported cluster has none.
+		l.QuotaBytes = etcdflags.Quota(args)
+	}
 }
 
 // ReadMembers replaces the limits of ReadSpec with the deployed ones. The StatefulSet may be nil.
@@ -86,17 +88,7 @@ func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.State
 		return
 	}
 	l.EtcdVersion = members.Spec.Template.Annotations[tenantplan.VersionAnnotation]
-	for _, container := range members.Spec.Template.Spec.Containers {
-		l.readQuota(container.Args)
-	}
-}
-
-func (l *Limits) readQuota(args []string) {
-	for _, arg := range args {
-		if quota, found := strings.CutPrefix(arg, "--quota-backend-bytes="); found {
-			l.QuotaBytes, _ = strconv.ParseInt(quota, 0, 64) // etcd rejects an invalid one.
-		}
-	}
+	l.QuotaBytes = etcdset.ReadDeployed(members).Quota()
 }
 
 // Check returns why the members would not start or accept no write, or why the API servers could not use the data.

@@ -109,6 +109,26 @@ func TestQuotaIsNotLoweredBelowTheDataOfAnyEtcd(t *testing.T) {
 	})
 }
 
+func TestUpgradeChecksTheQuotaThatIsInEffect(t *testing.T) {
+	for name, test := range map[string]struct{ deployed, wanted string }{
+		"a lower one is refused": {"preset: M", "preset: S"},
+		"a higher one is wanted": {"preset: S", "preset: M"},
+		"it is turned off":       {"etcd: {extraArgs: [{name: quota-backend-bytes, value: '-1'}]}", "{}"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forEachEtcd(t, test.deployed, func(t *testing.T, w etcdWorld) {
+				w.members[0].DBSize = 3 << 30
+				w.configure(t, test.wanted)
+				for _, blocker := range w.upgradeBlockers() {
+					if blocker.Name == v1alpha1.CheckEtcdQuota {
+						t.Error(blocker.Message)
+					}
+				}
+			})
+		})
+	}
+}
+
 func TestUpgradeChecksEveryEtcd(t *testing.T) {
 	for name, test := range map[string]struct {
 		cause func(etcdWorld)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -61,7 +62,7 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 	if err := podspec.CheckPlacement(ec.Spec.Managed.Placement); err != nil {
 		return corev1.PodTemplateSpec{}, problem{Reason: v1alpha1.InvalidPlacementReason, Message: "spec.managed.placement." + err.Error()}
 	}
-	if why := etcdset.CheckQuotaChange(etcdset.ReadDeployed(o.StatefulSet), ec.Status.Members, flags); why != "" {
+	if why := etcdset.CheckQuotaChange(etcdset.ReadDeployed(o.StatefulSet), ec.Status.Members, etcdflags.Quota(flags)); why != "" {
 		return corev1.PodTemplateSpec{}, problem{
 			Reason: v1alpha1.QuotaDoesNotFitReason,
 			Message: why + "; set a higher quota-backend-bytes in spec.managed.extraArgs, or first delete data, compact the history " +

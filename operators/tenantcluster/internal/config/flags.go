@@ -5,9 +5,6 @@ import (
 	"maps"
 )
 
-// DefaultQuota is the database quota of preset S, in bytes. It is etcd's default, and suffices for 100 nodes.
-const DefaultQuota = 2 << 30
-
 // Flags is a set of flags by name.
 type Flags map[string]string
 

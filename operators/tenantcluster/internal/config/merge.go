@@ -7,6 +7,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/cmdline"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -17,7 +18,7 @@ const (
 	AuthorizationFlag  = "authorization-mode"
 	FeatureGatesFlag   = "feature-gates"
 	IssuerFlag         = "service-account-issuer"
-	QuotaFlag          = "quota-backend-bytes"
+	QuotaFlag          = etcdflags.QuotaFlag
 
 	NodeRestriction = "NodeRestriction"
 )

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
@@ -100,15 +100,14 @@ func PlacementFault(t *v1alpha1.TenantCluster) tenant.Fault {
 func (in Input) quotaFault() tenant.Fault {
 	t := in.Tenant
 	presetQuota := sizing.Presets[t.Spec.Preset].Flags[tenant.Etcd][config.QuotaFlag]
-	value := cmp.Or(config.UserFlags(t, tenant.Etcd).Last(config.QuotaFlag), presetQuota, fmt.Sprint(config.DefaultQuota))
-	quota, err := strconv.ParseInt(value, 0, 64) // The preflight pod reports an error.
-	if volume := t.Spec.Etcd.Storage.Size; err == nil && presetQuota != "" && volume.Value()/2 < quota {
+	quota := etcdflags.ParseQuota(cmp.Or(config.UserFlags(t, tenant.Etcd).Last(config.QuotaFlag), presetQuota))
+	if volume := t.Spec.Etcd.Storage.Size; quota != etcdflags.NoQuota && presetQuota != "" && volume.Value()/2 < quota {
 		return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota of %s (preset %s) needs a volume of twice "+
 			"that size, and spec.etcd.storage.size is %s; raise it, or lower --%s in spec.etcd.extraArgs",
 			binaryBytes(quota), t.Spec.Preset, &volume, config.QuotaFlag))
 	}
 	for _, e := range in.Etcds {
-		if why := etcdset.CheckQuotaChange(e.Deployed, e.Status().Members, []string{"--" + config.QuotaFlag + "=" + value}); why != "" {
+		if why := etcdset.CheckQuotaChange(e.Deployed, e.Status().Members, quota); why != "" {
 			remedy := "set a higher " + config.QuotaFlag + " in spec.etcd.extraArgs, or a larger preset without that flag"
 			if e.MovedTo() != "" {
 				remedy = fmt.Sprintf("it is unused since its migration, so empty it with \"metapilot etcd restore %s --namespace %s --empty\"",

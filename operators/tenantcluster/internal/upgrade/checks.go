@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -12,7 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -138,7 +137,7 @@ func (in Planner) checkEtcd(e datastore.Etcd) (failed []FailedCheck) {
 		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdAlarms,
 			e.Named("etcd has an active alarm: "+alarm+"; see the status of EtcdCluster "+cmp.Or(e.MovedTo(), e.ClusterName()))))
 	}
-	if quota := in.etcdQuota(e); quota > 0 && size > quota/100*quotaPercent {
+	if quota := in.etcdQuota(e); size > quota/100*quotaPercent {
 		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdQuota, e.Named(fmt.Sprintf(
 			"etcd's database uses more than %d%% of its quota of %d MiB; delete objects, or raise --quota-backend-bytes",
 			quotaPercent, quota>>20))))
@@ -146,21 +145,17 @@ func (in Planner) checkEtcd(e datastore.Etcd) (failed []FailedCheck) {
 	return failed
 }
 
-// etcdQuota is that of an etcd or, after a migration, of its target. It is 0 for an imported target.
+// etcdQuota is that of an etcd or, after a migration, of its target. That of an imported target is not known. A lower
+// quota in the spec does not count before it is deployed, because it may be refused.
 func (in Planner) etcdQuota(e datastore.Etcd) int64 {
-	var args []string
 	switch target := e.Target; {
 	case target == nil:
-		args = in.Args(e.Name())
+		return max(etcdflags.Quota(in.Args(e.Name())), e.Deployed.Quota())
 	case target.Spec.Managed == nil:
-		return 0
+		return etcdflags.NoQuota
 	default:
-		for _, arg := range target.Spec.Managed.ExtraArgs {
-			args = append(args, arg.Name+"="+arg.Value)
-		}
+		return etcdflags.Quota(etcdflags.Member{Version: target.Spec.Managed.Version, Extra: target.Spec.Managed.ExtraArgs}.Args())
 	}
-	quota, _ := strconv.ParseInt(config.ParseArgs(args).Last(config.QuotaFlag), 0, 64)
-	return cmp.Or(max(quota, 0), config.DefaultQuota)
 }
 
 // checkTemplates checks each component at the target version. The reasons are those of any other invalid template.
