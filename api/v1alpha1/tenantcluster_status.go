@@ -148,7 +148,7 @@ type EtcdStatus struct {
 	//
 	// +optional
 	Members int32 `json:"members,omitempty"`
-	// ReadyMembers is the number of healthy and desired members, such as "3/3".
+	// ReadyMembers is the number of healthy and desired members, such as "3/3". If servedBy is set, it is that cluster's.
 	//
 	// +optional
 	ReadyMembers string `json:"readyMembers,omitempty"`
@@ -169,7 +169,7 @@ type EtcdStatus struct {
 	//
 	// +optional
 	Identity *EtcdIdentity `json:"identity,omitempty"`
-	// Leader is the name of the leader's pod.
+	// Leader is the name of the leader's pod. If servedBy is set, it is that cluster's.
 	//
 	// +optional
 	Leader string `json:"leader,omitempty"`

@@ -46,8 +46,12 @@ func (r *Reconciler) actions(ctx context.Context, s *state, a plan.Action) map[p
 		plan.DeleteSecrets: func() error { return r.deleteSecrets(ctx, s) },
 		plan.CreateRestore: func() error { return agentrun.Create(ctx, r.Client, newRestore(s)) },
 		plan.DeleteRestore: func() error { return agentrun.Delete(ctx, r.Client, s.Restore) },
-		plan.CopyBackups:   func() error { return agentrun.Create(ctx, r.Client, s.missingBackups...) },
-		plan.DeleteBackups: func() error { return agentrun.Delete(ctx, r.Client, s.copiedBackups...) },
+		plan.CopyBackups: func() error {
+			return errors.Join(agentrun.Create(ctx, r.Client, s.missingBackups...), agentrun.Create(ctx, r.Client, s.missingInspections...))
+		},
+		plan.DeleteBackups: func() error {
+			return errors.Join(agentrun.Delete(ctx, r.Client, s.copiedBackups...), agentrun.Delete(ctx, r.Client, s.copiedInspections...))
+		},
 		plan.EnableGateway: func() error { return r.enableGateway(ctx, s.Gateway.Cluster) },
 		plan.AddBackend:    route(s.addBackend),
 		plan.RemoveBackend: route(func(routing *etcdgatewayapi.Routing) { disconnect(routing, s.destinationBackend()) }),

@@ -16,9 +16,21 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-// copiedByAnnotation on an EtcdBackup is the UID of the migration that created it. It has no owner, because it must
-// outlast the migration.
+// copiedByAnnotation on an EtcdBackup or EtcdInspection is the UID of the migration that created it. The migration does
+// not own the copy, which must outlast it.
 const copiedByAnnotation = "metapilot.io/migration-uid"
+
+func isCopy(o client.Object, m *v1alpha1.EtcdMigration) bool {
+	return o.GetAnnotations()[copiedByAnnotation] == string(m.UID)
+}
+
+// metaOfCopy returns the metadata of the target's copy of the source's object with this name.
+func metaOfCopy(name string, m *v1alpha1.EtcdMigration) metav1.ObjectMeta {
+	return metav1.ObjectMeta{
+		Namespace: m.Namespace, Name: shortName(m.Spec.Target.Name, "-"+agentrun.Digest(name, m.Spec.Target.Name)[:6]),
+		Annotations: map[string]string{copiedByAnnotation: string(m.UID)},
+	}
+}
 
 // observeBackups checks whether each EtcdBackup of the source has a copy that backs up the target. It lists from the
 // cache, because a namespace may hold an EtcdBackup for each tenant of a fleet, and reads only the copies uncached.
@@ -31,7 +43,7 @@ func (r *Reconciler) observeBackups(ctx context.Context, s *state) error {
 	hasOwn := false
 	for i := range list.Items {
 		b := &list.Items[i]
-		hasOwn = hasOwn || b.Spec.ClusterRef == m.Spec.Target && b.Annotations[copiedByAnnotation] != string(m.UID)
+		hasOwn = hasOwn || b.Spec.ClusterRef == m.Spec.Target && !isCopy(b, m)
 		if b.Spec.ClusterRef == m.Spec.Source && !b.Spec.Suspend {
 			s.scratch = cmp.Or(s.scratch, b.Spec.Scratch.DeepCopy())
 			if err := r.observeCopy(ctx, s, copyOf(b, m)); err != nil {
@@ -39,7 +51,10 @@ func (r *Reconciler) observeBackups(ctx context.Context, s *state) error {
 			}
 		}
 	}
-	s.Backups.Missing, s.Backups.Copied = !hasOwn && len(s.missingBackups) > 0, len(s.copiedBackups) > 0
+	if hasOwn {
+		s.missingBackups = nil
+	}
+	s.Backups.Missing, s.Backups.Copied = len(s.missingBackups) > 0, len(s.copiedBackups) > 0
 	return nil
 }
 
@@ -49,7 +64,7 @@ func (r *Reconciler) observeCopy(ctx context.Context, s *state, wanted *v1alpha1
 		s.missingBackups = append(s.missingBackups, wanted)
 		return err
 	}
-	if b.Annotations[copiedByAnnotation] != string(s.Migration.UID) {
+	if !isCopy(b, s.Migration) {
 		return nil
 	}
 	s.copiedBackups = append(s.copiedBackups, b)
@@ -65,9 +80,7 @@ func (r *Reconciler) observeCopy(ctx context.Context, s *state, wanted *v1alpha1
 
 // copyOf returns an EtcdBackup of the target that has the source's settings, and its own folder in the storage.
 func copyOf(b *v1alpha1.EtcdBackup, m *v1alpha1.EtcdMigration) *v1alpha1.EtcdBackup {
-	copied := &v1alpha1.EtcdBackup{Spec: *b.Spec.DeepCopy(),
-		Namespace: m.Namespace, Name: shortName(m.Spec.Target.Name, "-"+agentrun.Digest(b.Name, m.Spec.Target.Name)[:6]),
-		Annotations: map[string]string{copiedByAnnotation: string(m.UID)}}
+	copied := &v1alpha1.EtcdBackup{ObjectMeta: metaOfCopy(b.Name, m), Spec: *b.Spec.DeepCopy()}
 	copied.Spec.ClusterRef = m.Spec.Target
 	if prefix := strings.TrimRight(b.Spec.Storage.Prefix, "/"); prefix != "" {
 		copied.Spec.Storage.Prefix = prefix + "-" + m.Spec.Target.Name

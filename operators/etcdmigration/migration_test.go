@@ -3,6 +3,7 @@ package etcdmigration_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -216,6 +217,7 @@ func (f *fixture) checkHotMigrations(old, next *etcdtest.Cluster) {
 	f.await(m, v1alpha1.MigrationSoaking, "A rollback is possible")
 	w.awaitWritesTo(t, next.Client())
 	t.Logf("the cutover took %d attempts: %+v", m.Status.Attempts, m.Status.Cutover)
+	f.checkInspections("next/1m0s/next", "old/1m0s/")
 	f.checkRouteOutlastsItsConfiguration()
 	etcd.SetEndpoints(f.startGateway("old")...)
 	w.awaitWritesTo(t, next.Client())
@@ -223,6 +225,7 @@ func (f *fixture) checkHotMigrations(old, next *etcdtest.Cluster) {
 	f.patch(m, "spec: {rollback: true}")
 	f.await(m, v1alpha1.MigrationRolledBack, "has the data again")
 	w.awaitWritesTo(t, old.Client())
+	f.checkInspections("old/1m0s/")
 	t.Logf("the rollback took %d attempts: %+v", m.Status.Attempts, m.Status.RollbackCutover)
 	w.stop()
 	f.awaitCluster("old", func(ec *v1alpha1.EtcdCluster) bool {
@@ -235,8 +238,11 @@ func (f *fixture) checkAbortEmptiesTheTarget() {
 	backup := &v1alpha1.EtcdBackup{ObjectMeta: named("nightly")}
 	must(f.t, yaml.Unmarshal([]byte("{clusterRef: {name: old}, storage: {s3: {bucket: backups}, prefix: prod/}}"), &backup.Spec),
 		f.Create(f.t.Context(), backup))
+	inspection := &v1alpha1.EtcdInspection{ObjectMeta: named("watch")}
+	must(f.t, yaml.Unmarshal([]byte("{clusterRef: {name: old}, interval: 1m}"), &inspection.Spec), f.Create(f.t.Context(), inspection))
 	m := f.migrate("aborted", "{source: {name: old}, target: {name: next}}")
 	f.await(m, v1alpha1.MigrationFencing, "BackupPending")
+	f.checkInspections("next/1m0s/next", "old/1m0s/")
 	var backups v1alpha1.EtcdBackupList
 	must(f.t, f.List(f.t.Context(), &backups))
 	if copied := backups.Items[0].Spec; copied.ClusterRef.Name != "next" || copied.Storage.Prefix != "prod-next" {
@@ -246,6 +252,25 @@ func (f *fixture) checkAbortEmptiesTheTarget() {
 	f.await(m, v1alpha1.MigrationRolledBack, "the copy was deleted")
 	if must(f.t, f.Delete(f.t.Context(), backup), f.List(f.t.Context(), &backups)); len(backups.Items) > 0 {
 		f.t.Errorf("EtcdBackup %s is left", backups.Items[0].Name)
+	}
+	f.checkInspections("old/1m0s/")
+}
+
+// checkInspections compares the cluster, the interval and the owner of each EtcdInspection.
+func (f *fixture) checkInspections(want ...string) {
+	f.t.Helper()
+	var list v1alpha1.EtcdInspectionList
+	must(f.t, f.List(f.t.Context(), &list))
+	var got []string
+	for _, ei := range list.Items {
+		entry := fmt.Sprintf("%s/%s/", ei.Spec.ClusterRef.Name, ei.Spec.Interval.Duration)
+		for _, owner := range ei.OwnerReferences {
+			entry += owner.Name
+		}
+		got = append(got, entry)
+	}
+	if !slices.Equal(got, want) {
+		f.t.Errorf("the EtcdInspections are %q, want %q", got, want)
 	}
 }
 

@@ -34,8 +34,9 @@ type state struct {
 	secretData agentrun.Files
 	pods       map[plan.Role]*corev1.Pod
 	agent      *agentapi.Client
-	// missingBackups are to be created, and copiedBackups were created earlier.
-	missingBackups, copiedBackups []*v1alpha1.EtcdBackup
+	// The missing copies are to be created, and the copied ones were created earlier.
+	missingBackups, copiedBackups         []*v1alpha1.EtcdBackup
+	missingInspections, copiedInspections []*v1alpha1.EtcdInspection
 	// scratch is the scratch space setting of the source's EtcdBackup, whose agent needs space for the same data.
 	scratch *v1alpha1.AgentScratch
 
@@ -56,7 +57,7 @@ func (r *Reconciler) observe(ctx context.Context, s *state) error {
 	s.Now = r.Clock.Now()
 	return agentrun.Observe(ctx, s,
 		r.observeClusters, r.observeRoutes, r.observeSecret, r.observePods, r.observeRestore, r.observeBackups,
-		r.observeOwner, r.observeGateway, r.observeObjects)
+		r.observeInspections, r.observeOwner, r.observeGateway, r.observeObjects)
 }
 
 // noteUnresolved records an error that is about a cluster's objects, and returns any other.

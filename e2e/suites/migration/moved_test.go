@@ -17,9 +17,11 @@ import (
 func TestTenantFollowsTheEtcdThatServesIt(t *testing.T) {
 	b := &busyTenant{Tenant: hosted.New(scenario.NewOwn(t), "busy", "  encryption: {}")}
 	b.backUpWithCredentials()
+	b.Apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdInspection, metadata: {name: busy}, spec: {clusterRef: {name: busy}}}`)
 	b.createTarget()
 	b.etcd("migrate", b.Name, "next", "--soak=0s")
 	b.awaitField("tenantcluster/busy", "{.status.etcd.servedBy}", "next")
+	b.targetIsReportedAndInspected()
 	b.secretSurvivesRotationAndRestore()
 	b.etcd("restore", "next", "--credentials-only", "--yes") // It ends once the tenant has taken the bundle.
 	b.targetIsScaledAndTriesNewFlags()
@@ -54,6 +56,14 @@ func TestTenantMovesBackToItsOwnEtcd(t *testing.T) {
 	b.Kubectl("delete", "etcdcluster/next", "--cascade=foreground")
 	b.AwaitReady()
 	b.awaitSecret()
+}
+
+func (b *busyTenant) targetIsReportedAndInspected() {
+	b.awaitField("tenantcluster/busy", "{.status.etcd.leader}", "next-0")
+	b.awaitField("etcdinspections", `{.items[?(@.spec.clusterRef.name=="next")].status.checks[?(@.name=="health")].result}`, "Passed")
+	if out, err := hosted.Metapilot(b.Context(), b.Scenario, "status", b.Name); err != nil || !strings.Contains(out, "\nnext-0 ") {
+		b.Errorf("metapilot status lacks the target's member: %v\n%s", err, out)
+	}
 }
 
 func (b *busyTenant) secretSurvivesRotationAndRestore() {

@@ -33,11 +33,16 @@ type Session struct {
 
 // Warning returns a sentence on why the member's data may be outdated, or "".
 func (s *Session) Warning() string {
-	switch moved := s.cluster.RoutedTo(""); {
-	case moved != "":
-		return fmt.Sprintf("%s was migrated, and its current data is in EtcdCluster %s.", s.cluster.Name, moved)
-	case s.Stale:
-		return s.Endpoint + " serves no linearizable reads, so its data may be outdated."
+	if warning := MigratedWarning(s.cluster); warning != "" || !s.Stale {
+		return warning
+	}
+	return s.Endpoint + " serves no linearizable reads, so its data may be outdated."
+}
+
+// MigratedWarning returns a sentence on where the data of a migration's source is now, or "" for any other cluster.
+func MigratedWarning(ec *v1alpha1.EtcdCluster) string {
+	if moved := ec.RoutedTo(""); moved != "" {
+		return fmt.Sprintf("%s was migrated, and its current data is in EtcdCluster %s.", ec.Name, moved)
 	}
 	return ""
 }

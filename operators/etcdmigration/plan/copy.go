@@ -77,13 +77,13 @@ func (d *decision) copyForward() phase.Outcome {
 	return outcome
 }
 
-// finishCopy copies the source's EtcdBackups for the target. If writes are already paused, as in a Cold copy, it also
-// waits for the target to be healthy. Otherwise cutOver does that before it pauses them.
+// finishCopy copies the source's EtcdBackups and EtcdInspections for the target. If writes are already paused, as in a
+// Cold copy, it also waits for the target to be healthy. Otherwise cutOver does that before it pauses them.
 func (d *decision) finishCopy() phase.Outcome {
 	switch {
 	case d.Backups.Missing:
 		d.do(CopyBackups)
-		return d.wait("creating the target's EtcdBackups")
+		return d.wait("creating the target's EtcdBackups and EtcdInspections")
 	case d.status.Fence == nil:
 		return phase.Proceed()
 	}

@@ -182,11 +182,11 @@ type Seal struct {
 	FromRevision, ToRevision, MinRevision int64
 }
 
-// Backups is the state of the EtcdBackups that are copied from the source to back up the target.
+// Backups is the state of the EtcdBackups and EtcdInspections that are copied from the source for the target.
 type Backups struct {
-	// Missing is true if an EtcdBackup of the source has no copy for the target, and the target has none of its own.
+	// Missing is true if one of the source's has no copy for the target, and the target has none of that kind.
 	Missing bool
-	// Pending is why a copy is not ready.
+	// Pending is why a copied EtcdBackup is not ready.
 	Pending agentpod.Problem
 	// Copied is true if a copy exists.
 	Copied bool

@@ -92,3 +92,12 @@ func TestALearnerOfTheTargetDoesNotKeepAPIServersFromStarting(t *testing.T) {
 		t.Error("API servers start, although the target has no quorum")
 	}
 }
+
+func TestMigratedTenantCountsTheMembersOfItsTarget(t *testing.T) {
+	w := servingWorld(1)
+	target := w.migrate()
+	target.Status.ReadyMembers, target.Status.Leader = "2/3", "roomy-1"
+	if got := Decide(w.o, w.c).Status.Etcd; got.ReadyMembers != "2/3" || got.Leader != "roomy-1" || got.Members != 1 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -73,6 +73,9 @@ func (i *inspectOptions) run(cmd *cobra.Command, o *cli.Options, name string) (c
 	if err != nil {
 		return check.Report{}, err
 	}
+	if warning := etcdops.MigratedWarning(ec); warning != "" {
+		cli.Progress(cmd)("Warning: " + warning)
+	}
 	spec, err := etcdops.InspectionSpec(cmd.Context(), c, ec)
 	if err != nil {
 		cli.Progress(cmd)("Warning: using the default thresholds: " + err.Error())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -79,6 +80,24 @@ func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) 
 			if p := &list.Items[i]; p.Labels[v1alpha1.ComponentLabel] == component {
 				pods = append(pods, summarizePod(p, usage[p.Name]))
 			}
+		}
+	}
+	members, err := readTargetPods(ctx, c, tc)
+	return append(pods, members...), err
+}
+
+// readTargetPods returns the members of the EtcdClusters to which the tenant's data was migrated. They run in the
+// TenantCluster's namespace, where the user may not be allowed to list pods.
+func readTargetPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) (pods []podSummary, _ error) {
+	for _, target := range tc.MigrationTargets() {
+		var list corev1.PodList
+		members := client.MatchingLabels{v1alpha1.EtcdClusterLabel: target, "app.kubernetes.io/name": "etcd"}
+		if err := c.List(ctx, &list, client.InNamespace(tc.Namespace), members); err != nil && !apierrors.IsForbidden(err) {
+			return nil, fmt.Errorf("listing the pods of EtcdCluster %s: %w", target, err)
+		}
+		usage := readUsage(ctx, c, tc.Namespace)
+		for i := range list.Items {
+			pods = append(pods, summarizePod(&list.Items[i], usage[list.Items[i].Name]))
 		}
 	}
 	return pods, nil

@@ -153,7 +153,10 @@ func (e Etcd) Summary() v1alpha1.EtcdStatus {
 		ReadyMembers: fmt.Sprintf("%d/%d", e.healthyMembers(), members), MembersInUse: e.membersInUse(),
 		Identity: e.identityCopy(), RollingOut: e.HasOutdatedPod(), ServedBy: e.ServedBy(),
 	}
-	if leader := e.Status().Leader; e.isHealthy(leader) {
+	if s.ServedBy != "" {
+		target := cmp.Or(e.Target, &v1alpha1.EtcdCluster{}).Status
+		s.ReadyMembers, s.Leader = target.ReadyMembers, target.Leader
+	} else if leader := e.Status().Leader; e.isHealthy(leader) {
 		s.Leader = leader
 	}
 	return s
