@@ -180,8 +180,8 @@ type MaintenanceWindow struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.name == 'kube-apiserver'",message="replicas is only supported for the kube-apiserver component"
 type NamedComponentPolicy struct {
 	// Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-	// component in workloads. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd
-	// unless they have their own.
+	// component in workloads. A tenant's dedicated etcds, such as etcd-events, use the entry for etcd unless they have
+	// their own.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253

@@ -14,7 +14,7 @@ import (
 // +kubebuilder:validation:MaxLength=22
 type DedicatedResource string
 
-// The values of DedicatedResource that have a size of their own.
+// The values of DedicatedResource that presets use.
 const (
 	// DedicatedEvents are the Events of both API groups.
 	DedicatedEvents DedicatedResource = "events"
@@ -75,7 +75,7 @@ func (r DedicatedResource) KeyPrefix() string {
 	return "/registry/" + cmp.Or(dedicatedStorage[r].folder, string(r)) + "/"
 }
 
-// HasOwnSizing reports whether spec.sizing has a field for the resource's etcd. The others have the main etcd's size.
+// HasOwnSizing reports whether spec.sizing has a field for the resource's etcd. The others are in its auxiliary.
 func (r DedicatedResource) HasOwnSizing() bool {
 	return r == DedicatedEvents || r == DedicatedLeases || r == DedicatedPods
 }

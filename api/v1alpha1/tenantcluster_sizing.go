@@ -38,6 +38,8 @@ type Sizing struct {
 	// Auxiliary holds the sizes of the tenant's other containers, by their names in status.sizes: api-gateway,
 	// konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), NAME-backup for the agent of an
 	// EtcdBackup, and extra-NAME or sidecar-NAME. Their memory limits are never below the initial ones.
+	// It also holds the dedicated etcds that have no field above, such as etcd-secrets, whose limits may be lower. One
+	// without an entry has the size of etcd, so the ClusterScaler adds its entry before it changes that.
 	//
 	// +optional
 	Auxiliary *AuxiliarySizings `json:"auxiliary,omitempty"` // A pointer keeps Sizing comparable.
@@ -55,7 +57,7 @@ func (s *AuxiliarySizings) Lookup(name string) (AuxiliarySizing, bool) {
 	return size, found
 }
 
-// AuxiliarySizing is the size of a gateway, a tunnel server or a backup agent.
+// AuxiliarySizing is the size of a gateway, a tunnel server, a backup agent or a dedicated etcd.
 type AuxiliarySizing struct {
 	// Resources are the requests and limits of the container.
 	//
@@ -86,7 +88,21 @@ func (s Sizing) EtcdFor(resource DedicatedResource) *EtcdSizing {
 	case DedicatedPods:
 		return s.EtcdPods
 	}
+	if own, found := s.Auxiliary.Lookup(resource.Component()); found && resource != "" {
+		return &EtcdSizing{Resources: Resources{Requests: positive(own.Resources.Requests), Limits: positive(own.Resources.Limits)}}
+	}
 	return s.Etcd
+}
+
+// positive drops the amounts that are zero or negative, which the CRD accepts in spec.sizing.auxiliary.
+func positive(q Quantities) (a Amounts) {
+	if q.CPU != nil && q.CPU.Sign() > 0 {
+		a.CPU = q.CPU
+	}
+	if q.Memory != nil && q.Memory.Sign() > 0 {
+		a.Memory = q.Memory
+	}
+	return a
 }
 
 // EtcdSizing is the size of each etcd member.

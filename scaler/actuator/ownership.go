@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
@@ -71,10 +72,18 @@ func dropItems(set map[string]any) {
 	}
 }
 
-// OtherManager returns another field manager that owns part of the component's sizing, or "".
+// OtherManager returns another field manager that owns part of the component's sizing, or "". For a dedicated etcd that
+// has the main etcd's size, that is a manager of the main etcd's.
 func OtherManager(tc metav1.Object, component string) string {
-	for _, entry := range tc.GetManagedFields() {
-		if entry.Manager != Owner && entry.Subresource == "" && ownsSizing(entry, component) {
+	entries := tc.GetManagedFields()
+	owns := func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Subresource == "" && ownsSizing(entry, component)
+	}
+	if inheritsSize(component) && !slices.ContainsFunc(entries, owns) {
+		return OtherManager(tc, etcdnames.TenantName)
+	}
+	for _, entry := range entries {
+		if entry.Manager != Owner && owns(entry) {
 			return entry.Manager
 		}
 	}

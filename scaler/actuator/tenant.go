@@ -15,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 )
 
@@ -40,7 +41,7 @@ var sizingFields = map[string]string{
 
 // fieldOf returns the path of a component below spec.sizing.
 func fieldOf(component string) []string {
-	if _, found := auxiliary.Parse(component); found {
+	if _, found := auxiliary.Parse(component); found || inheritsSize(component) {
 		return []string{"auxiliary", component}
 	}
 	return []string{sizingFields[component]}
@@ -105,6 +106,11 @@ func (a Tenant) write(ctx context.Context, tc *unstructured.Unstructured, compon
 		return 0, &ForeignError{other}
 	}
 	own := ownedSizing(tc)
+	if component == etcdnames.TenantName {
+		if err := keepInheritedSizes(tc, own); err != nil {
+			return 0, err
+		}
+	}
 	if err := change.applyTo(own, fieldOf(component)); err != nil {
 		return 0, err
 	}

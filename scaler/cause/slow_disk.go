@@ -2,9 +2,11 @@ package cause
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -15,8 +17,6 @@ const (
 	slowStorage = 150 * time.Millisecond
 )
 
-var dedicatedEtcds = []string{"etcd-events", "etcd-leases", "etcd-pods"}
-
 // slowDisk detects high disk latency in etcd, or an API server that it slows down. Says is the finding, Helps the fix.
 func slowDisk(d *detector) model.Cause {
 	c := model.Cause{
@@ -24,10 +24,12 @@ func slowDisk(d *detector) model.Cause {
 		Helps: "give etcd a faster or dedicated disk",
 	}
 	// Beside has the tenant's other components. A client of etcd is judged by all etcds' disks, an etcd by its own.
-	if mainEtcd := d.obs.Beside["etcd"]; mainEtcd != nil && !slices.Contains(dedicatedEtcds, d.obs.Component) {
-		etcd := slices.Clip(mainEtcd)
-		for _, name := range dedicatedEtcds {
-			etcd = append(etcd, d.obs.Beside[name]...)
+	if d.obs.Beside[etcdnames.TenantName] != nil && !etcdnames.IsEtcd(d.obs.Component) {
+		var etcd []model.Pod
+		for _, name := range slices.Sorted(maps.Keys(d.obs.Beside)) {
+			if etcdnames.IsEtcd(name) {
+				etcd = append(etcd, d.obs.Beside[name]...)
+			}
 		}
 		return d.diagnoseAPIServer(etcd, c)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -71,7 +72,7 @@ func ListHeadroom(o *model.Observed, p *model.Policy) model.Proposal {
 	switch {
 	case !p.Profile:
 		return abstain(model.Memory, disabled("estimators.profile"))
-	case !servesLists[o.Component]:
+	case o.Component != "kube-apiserver" && !etcdnames.IsEtcd(o.Component):
 		return abstain(model.Memory, o.Component+" does not serve LIST requests")
 	case limit == 0 || limit <= o.Size.Requests.Memory:
 		return abstain(model.Memory, "the request equals the limit, so headroom for LIST requests would be reserved on "+
@@ -95,7 +96,3 @@ func ListHeadroom(o *model.Observed, p *model.Policy) model.Proposal {
 
 // sufficientHeadroomPercent of the wanted headroom is accepted, because a larger limit may need a restart (GOMEMLIMIT).
 const sufficientHeadroomPercent = 80
-
-var servesLists = map[string]bool{
-	"etcd": true, "etcd-events": true, "etcd-leases": true, "etcd-pods": true, "kube-apiserver": true,
-}

@@ -11,17 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
 
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // components are a tenant's components. Other workloads have no cluster size, so a table cannot apply to them.
 var components = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"}
 
-// dedicatedEtcds are the components that only some tenants have.
-var dedicatedEtcds = []string{"etcd-events", "etcd-leases", "etcd-pods"}
-
 func checkComponent(name string) error {
-	if !slices.Contains(components, name) && !slices.Contains(dedicatedEtcds, name) {
+	if !slices.Contains(components, name) && !etcdnames.IsEtcd(name) {
 		return fmt.Errorf("components.%s: unknown component; use one of %s", name, strings.Join(components, ", "))
 	}
 	return nil

@@ -396,8 +396,8 @@ spec:
                     name:
                       description: |-
                         Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-                        component in workloads. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd
-                        unless they have their own.
+                        component in workloads. A tenant's dedicated etcds, such as etcd-events, use the entry for etcd unless they have
+                        their own.
                       maxLength: 253
                       minLength: 1
                       type: string

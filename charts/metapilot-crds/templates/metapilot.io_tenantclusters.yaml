@@ -2924,7 +2924,7 @@ spec:
                   auxiliary:
                     additionalProperties:
                       description: AuxiliarySizing is the size of a gateway, a tunnel
-                        server or a backup agent.
+                        server, a backup agent or a dedicated etcd.
                       properties:
                         resources:
                           description: Resources are the requests and limits of the
@@ -2972,6 +2972,8 @@ spec:
                       Auxiliary holds the sizes of the tenant's other containers, by their names in status.sizes: api-gateway,
                       konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), NAME-backup for the agent of an
                       EtcdBackup, and extra-NAME or sidecar-NAME. Their memory limits are never below the initial ones.
+                      It also holds the dedicated etcds that have no field above, such as etcd-secrets, whose limits may be lower. One
+                      without an entry has the size of etcd, so the ClusterScaler adds its entry before it changes that.
                     type: object
                   controllerManager:
                     description: ControllerManager is the size of kube-controller-manager.
@@ -3809,7 +3811,8 @@ spec:
                         a cluster. It never starts empty after that.
                       type: boolean
                     leader:
-                      description: Leader is the name of the leader's pod.
+                      description: Leader is the name of the leader's pod. If servedBy
+                        is set, it is that cluster's.
                       type: string
                     members:
                       description: Members is the desired number of members.
@@ -3830,7 +3833,7 @@ spec:
                       type: string
                     readyMembers:
                       description: ReadyMembers is the number of healthy and desired
-                        members, such as "3/3".
+                        members, such as "3/3". If servedBy is set, it is that cluster's.
                       type: string
                     removing:
                       description: Removing is true while the cluster is being deleted,
@@ -3909,7 +3912,8 @@ spec:
                     - id
                     type: object
                   leader:
-                    description: Leader is the name of the leader's pod.
+                    description: Leader is the name of the leader's pod. If servedBy
+                      is set, it is that cluster's.
                     type: string
                   members:
                     description: Members is the desired number of members.
@@ -3922,7 +3926,7 @@ spec:
                     type: integer
                   readyMembers:
                     description: ReadyMembers is the number of healthy and desired
-                      members, such as "3/3".
+                      members, such as "3/3". If servedBy is set, it is that cluster's.
                     type: string
                   rollingOut:
                     description: RollingOut is true while members have an outdated

@@ -30,7 +30,7 @@ func TestDedicatedEtcdAndHibernation(t *testing.T) {
 
 	member := tc.Pods(t.Context(), "etcd-events")[0].UID
 	patchSleepy(tc, `{"sizing":{"etcdEvents":{"resources":{"limits":{"memory":"600Mi"}}}}}`)
-	if resized := awaitEventsEtcdLimit(tc, "600Mi"); resized.UID != member {
+	if resized := awaitLimit(tc, "etcd-events", "600Mi"); resized.UID != member {
 		t.Error("etcd-events was replaced instead of resized")
 	}
 
@@ -49,10 +49,26 @@ func TestDedicatedEtcdAndHibernation(t *testing.T) {
 	if _, err := events.Get(t.Context(), "kept", metav1.GetOptions{}); err != nil {
 		t.Errorf("reading the event after the wake: %v", err)
 	}
-	awaitEventsEtcdLimit(tc, "600Mi")
+	awaitLimit(tc, "etcd-events", "600Mi")
 	stalls := tc.Kubectl("get", "events", "--field-selector=type=Warning", "-o", "jsonpath={.items[*].reason}")
 	if strings.Contains(stalls, "Lost") || strings.Contains(stalls, "Hibernat") || strings.Contains(stalls, "Waking") {
 		t.Errorf("hibernation caused warnings: %s", stalls)
+	}
+}
+
+func TestDedicatedEtcdIsSizedApartFromTheMainOne(t *testing.T) {
+	tc := hosted.New(scenario.NewOwn(t), "apart", "  etcd: {dedicated: [secrets]}")
+	override := func(component, memory string) {
+		tc.Apply(fmt.Sprintf(`{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: apart},
+  spec: {overrides: [{name: %s, memory: %s, reason: test}]}}`, component, memory))
+	}
+	member := awaitLimit(tc, "etcd-secrets", "512Mi").UID
+	override("etcd", "1Gi")
+	awaitLimit(tc, "etcd", "1Gi")
+	awaitLimit(tc, "etcd-secrets", "512Mi")
+	override("etcd-secrets", "700Mi")
+	if awaitLimit(tc, "etcd-secrets", "700Mi").UID != member {
+		t.Error("etcd-secrets was replaced instead of resized")
 	}
 }
 
@@ -72,10 +88,10 @@ func awaitKeysOf(tc *hosted.Tenant, cluster, resource string) {
 	})
 }
 
-func awaitEventsEtcdLimit(tc *hosted.Tenant, limit string) (pod corev1.Pod) {
+func awaitLimit(tc *hosted.Tenant, component, limit string) (pod corev1.Pod) {
 	tc.Helper()
-	tc.Eventually("etcd-events runs with "+limit, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
-		for _, pod = range tc.Pods(ctx, "etcd-events") {
+	tc.Eventually(component+" runs with "+limit, hosted.ReadyTimeout, func(ctx context.Context) (bool, string) {
+		for _, pod = range tc.Pods(ctx, component) {
 			for _, status := range pod.Status.ContainerStatuses {
 				if r := status.Resources; r != nil {
 					return r.Limits.Memory().String() == limit, r.Limits.Memory().String()

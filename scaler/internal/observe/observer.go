@@ -210,13 +210,13 @@ func (r *Observer) addAutoscalers(ctx context.Context, all []Observation) error 
 }
 
 // addPeers sets Observed.Peer to the component at the other end of LIST requests, if that recently had an emergency
-// memory scale-up: an etcd for an API server, and the API server for the main etcd. The most enlarged one is chosen.
+// memory scale-up: an etcd for an API server, and the API server for an etcd. The most enlarged one is chosen.
 func addPeers(all []Observation) {
 	for i := range all {
 		o := &all[i].Observed
 		for j := range all {
 			other := &all[j].Observed
-			peers := o.Component == target.APIServer && other.Quorum || o.Component == target.Etcd && other.Component == target.APIServer
+			peers := o.Component == target.APIServer && other.Quorum || servesLargeLists(o.Component) && other.Component == target.APIServer
 			initial := other.Initial.Limits.Memory
 			if !peers || initial == 0 || o.Now.Sub(other.Rescued) > all[i].Policy.RepeatWithin {
 				continue
@@ -226,4 +226,10 @@ func addPeers(all []Observation) {
 			}
 		}
 	}
+}
+
+// servesLargeLists is true for every etcd but those of events and leases, which are seldom listed.
+func servesLargeLists(component string) bool {
+	resource, isEtcd := v1alpha1.EtcdComponent(component)
+	return isEtcd && resource != v1alpha1.DedicatedEvents && resource != v1alpha1.DedicatedLeases
 }

@@ -31,9 +31,13 @@ func TestPeers(t *testing.T) {
 			[]Observation{enlarged("etcd-events", 450, time.Minute), enlarged("etcd", 150, time.Minute), enlarged("kube-apiserver", 100, 0)},
 			map[string]model.Peer{"kube-apiserver": peer("etcd-events", 450)},
 		},
-		"only the main etcd follows the API server": {
+		"the etcd of events does not follow the API server": {
 			[]Observation{enlarged("etcd", 100, 0), enlarged("etcd-events", 100, 0), enlarged("kube-apiserver", 200, time.Minute)},
 			map[string]model.Peer{"etcd": peer("kube-apiserver", 200)},
+		},
+		"other dedicated etcds do": {
+			[]Observation{enlarged("etcd-secrets", 100, 0), enlarged("etcd-pods", 100, 0), enlarged("kube-apiserver", 200, time.Minute)},
+			map[string]model.Peer{"etcd-secrets": peer("kube-apiserver", 200), "etcd-pods": peer("kube-apiserver", 200)},
 		},
 		"an old rescue":           {others: []Observation{enlarged("etcd", 300, 31*time.Minute), enlarged("kube-apiserver", 100, 0)}},
 		"growth without a rescue": {others: []Observation{enlarged("etcd", 300, 0), enlarged("kube-apiserver", 100, 0)}},

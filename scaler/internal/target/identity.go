@@ -24,14 +24,11 @@ const (
 // Components lists the components of a tenant in display order.
 var Components = []string{Etcd, APIServer, "kube-controller-manager", "kube-scheduler"}
 
-// ComponentsOf returns Components, followed by the tenant's dedicated etcds that have a size of their own, and by its
-// gateways, tunnel server and backup agents.
+// ComponentsOf returns Components, followed by the tenant's dedicated etcds, gateways, tunnel server and backup agents.
 func ComponentsOf(tc *v1alpha1.TenantCluster) []string {
 	all := slices.Clip(Components)
 	for _, dedicated := range tc.Status.DedicatedEtcds {
-		if dedicated.Resource.HasOwnSizing() {
-			all = append(all, dedicated.Name)
-		}
+		all = append(all, dedicated.Name)
 	}
 	for i := range tc.Status.Sizes {
 		if c, found := auxiliary.Parse(tc.Status.Sizes[i].Name); found {

@@ -78,7 +78,7 @@ func possibleComponents(cs *v1alpha1.ClusterScaler, tc *v1alpha1.TenantCluster) 
 		addAuxiliary(cs.Spec.Overrides[i].Name)
 	}
 	for _, resource := range v1alpha1.DedicatedResources() {
-		if len(tc.Status.Sizes) == 0 && resource.HasOwnSizing() {
+		if len(tc.Status.Sizes) == 0 {
 			all = append(all, resource.Component())
 		}
 	}

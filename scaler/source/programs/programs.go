@@ -45,9 +45,14 @@ type program struct {
 var programs = map[string]program{
 	"kube-apiserver": {apiServer, 6443, true},
 	"etcd":           {etcd, 2381, false},
-	"etcd-events":    {etcd, 2381, false},
-	"etcd-leases":    {etcd, 2381, false},
-	"etcd-pods":      {etcd, 2381, false},
+}
+
+// kindOf returns a component's key in programs. A dedicated etcd is scraped like the main one.
+func kindOf(component string) string {
+	if _, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
+		return "etcd"
+	}
+	return component
 }
 
 // Source implements source.Source.
@@ -125,7 +130,7 @@ func (s *Source) scrapeTarget(ctx context.Context, t target) (int64, error) {
 	if s.feedOf(t.component).Covers(s.nameOf(t)) {
 		return 0, nil // Prometheus has taken over since this scrape was queued.
 	}
-	p := s.programs[t.component]
+	p := s.programs[kindOf(t.component)]
 	request := exposition.Request{URL: "http://" + net.JoinHostPort(t.ip, strconv.Itoa(p.port)) + "/metrics"}
 	var scrape *exposition.Scrape
 	var size int64
@@ -166,7 +171,7 @@ func (s *Source) record(t target, scrape *exposition.Scrape, err error) {
 		metrics.lastError = err.Error()
 		return
 	}
-	metrics.add(t.component, s.programs[t.component].wanted, scrape)
+	metrics.add(t.component, s.programs[kindOf(t.component)].wanted, scrape)
 }
 
 // add updates the readings with a newer scrape.
@@ -208,7 +213,7 @@ func toReading(component string, scrape *exposition.Scrape, r *exposition.Rates)
 
 // Look adds the pods' metrics and schedules their scrapes. It must run after the sources that IsUrgent depends on.
 func (s *Source) Look(c source.Component, o *model.Observed) {
-	_, known := s.programs[c.Name]
+	_, known := s.programs[kindOf(c.Name)]
 	for i, pod := range c.Pods {
 		switch {
 		case c.Tenant.Name == "":
