@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -128,11 +129,17 @@ func (s *boundSearch) add(b *simulate.Bound) {
 		}
 		return
 	}
-	key := boundKey{cell, b.Component, b.Which, string(b.Resource)}
-	if s.values[key] == nil {
-		s.values[key] = map[int64]bool{}
+	entries := []string{b.Component}
+	if etcdnames.IsEtcd(b.Component) { // A proposal's entry for etcd also applies to the dedicated etcds.
+		entries = append(entries, etcdnames.TenantName)
 	}
-	s.values[key][b.Has] = true
+	for _, entry := range entries {
+		key := boundKey{cell, entry, b.Which, string(b.Resource)}
+		if s.values[key] == nil {
+			s.values[key] = map[int64]bool{}
+		}
+		s.values[key][b.Has] = true
+	}
 	if blocks {
 		s.blocking[cell] = append(s.blocking[cell],
 			proposal.Bound{Component: b.Component, Which: b.Which, Resource: string(b.Resource), Has: b.Has, Wants: b.Wants})
@@ -147,7 +154,7 @@ func (s *boundSearch) skipMixedBounds() {
 			mixed := len(s.values[boundKey{cell, b.Component, b.Which, b.Resource}]) > 1
 			if mixed {
 				s.skipped = append(s.skipped, fmt.Sprintf(
-					"%s: %s is blocked by bounds.%s.%s, which differs between the cell's tenants; edit the policy that sets it",
+					"%s: %s is blocked by bounds.%s.%s, which differs between the cell's tenants or their etcds; edit the policy that sets it",
 					cell, b.Component, b.Which, b.Resource))
 			}
 			return mixed

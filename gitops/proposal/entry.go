@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // setting is the value of one bound in a proposal, which is a generated ScalingPolicy that widens bounds.
@@ -37,6 +39,9 @@ func settingsOf(policy *yaml.Node) (all []setting) {
 func mergeSettings(old []setting, bounds []Bound) []setting {
 	all := slices.Clone(old)
 	for _, b := range bounds {
+		all = append(all, inherited(old, b.Component)...)
+	}
+	for _, b := range bounds {
 		all = append(all, setting{b.Component, b.Which, b.Resource, b.amount()})
 	}
 	latest := map[[3]string]setting{}
@@ -45,6 +50,19 @@ func mergeSettings(old []setting, bounds []Bound) []setting {
 	}
 	byText := func(a, b setting) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
 	return slices.SortedFunc(maps.Values(latest), byText)
+}
+
+// inherited returns the settings that a dedicated etcd has from the entry for etcd, which it loses once it has its own.
+func inherited(old []setting, component string) (all []setting) {
+	if !etcdnames.IsEtcd(component) || slices.ContainsFunc(old, func(s setting) bool { return s.component == component }) {
+		return nil
+	}
+	for _, s := range old {
+		if s.component == etcdnames.TenantName {
+			all = append(all, setting{component, s.minOrMax, s.resource, s.amount})
+		}
+	}
+	return all
 }
 
 // entry formats a proposal as chart values. Its selector and priority put it above the namespace's other policies.
