@@ -104,7 +104,7 @@ func (u *usageReader) Measure(ctx context.Context, namespace string, spec *v1alp
 			u.sources[all[i].Component] = "prometheus"
 		}
 	}
-	if len(u.sources) == len(all) {
+	if !slices.ContainsFunc(all, func(h report.History) bool { return len(h.Usage) == 0 }) {
 		return nil
 	}
 	var profiles v1alpha1.WorkloadProfileList

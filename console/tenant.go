@@ -23,6 +23,8 @@ type tenantView struct {
 	Components []componentView    `json:"components,omitempty"`
 	Records    []recordSummary    `json:"records,omitempty"` // Newest first.
 	Rules      []ruleView         `json:"rules,omitempty"`
+	// EtcdCluster has the data of a tenant's main etcd. After a migration it is the target.
+	EtcdCluster string `json:"etcdCluster,omitempty"`
 }
 
 type componentView struct {
@@ -87,6 +89,7 @@ func tenant(r *request) (any, error) {
 	view := tenantView{row: r.region().rowOf(r.key.String(), e)}
 	if tc := e.Tenant; tc != nil {
 		view.IsTenant, view.Conditions, view.HasGateway = true, tc.Status.Conditions, tc.Spec.APIGateway != nil
+		view.EtcdCluster = tc.ServingEtcdCluster("")
 		view.Rules = activeRules(tc.Spec.APIGateway, r.now)
 	}
 	if e.Scaler == nil {

@@ -19,7 +19,8 @@ func trim(object any) {
 			APIGateway: o.Spec.APIGateway, Hibernate: o.Spec.Hibernate, HibernationSchedule: o.Spec.HibernationSchedule,
 		}
 		o.Status = v1alpha1.TenantClusterStatus{
-			Namespace: s.Namespace, Version: s.Version, Etcd: v1alpha1.EtcdStatus{ReadyMembers: s.Etcd.ReadyMembers},
+			Namespace: s.Namespace, Version: s.Version,
+			Etcd:  v1alpha1.EtcdStatus{ReadyMembers: s.Etcd.ReadyMembers, ServedBy: s.Etcd.ServedBy},
 			Sizes: s.Sizes, APIGateway: s.APIGateway, Conditions: s.Conditions,
 			Hibernation: s.Hibernation, HibernationSchedule: s.HibernationSchedule, Idle: s.Idle,
 		}

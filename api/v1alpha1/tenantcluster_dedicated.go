@@ -179,3 +179,12 @@ func (t *TenantCluster) MigrationTargets() []string {
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
+
+// MigrationTargetOf names the EtcdCluster to which a component, such as etcd-pods, was migrated; "" if there is none.
+func (t *TenantCluster) MigrationTargetOf(component string) string {
+	resource, isEtcd := EtcdComponent(component)
+	if name := t.ServingEtcdCluster(resource); isEtcd && name != resource.ClusterName(t.Name) {
+		return name
+	}
+	return ""
+}

@@ -46,6 +46,12 @@ func testOverride(t *testing.T, c client.Client, kubeconfig string) {
 	if limit, other := actuator.Resources(tc, "etcd").Limits.Memory, actuator.OtherManager(tc, "etcd"); limit.String() != "2Gi" || other != "" {
 		t.Errorf("after --direct the limit is %s, and the scaler yields to %q", limit, other)
 	}
+	tc.Status.Etcd.ServedBy = "next"
+	must(t, c.Status().Update(t.Context(), tc))
+	_, _, err := metapilot(t, "override", "demo", "etcd", "--memory=3Gi", "--reason=fourth", "--direct", "--kubeconfig", kubeconfig)
+	if err == nil || !strings.Contains(err.Error(), "migrated to EtcdCluster next") {
+		t.Errorf("--direct for a migrated etcd returns %v", err)
+	}
 }
 
 // overridable creates the tenant demo and its ClusterScaler, with the status that their controllers would write.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -85,21 +86,37 @@ func (r Reader) Histories(
 			Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
-	if m == nil || len(all) == 0 {
-		return all, created, nil
-	}
-	namespace := cs.Namespace
-	if len(cs.Spec.Workloads) == 0 {
-		namespace, err = tenanttrust.Namespace(ctx, cmp.Or(r.Namespaces, r.Client), tc)
-	}
-	if namespace != "" {
-		err = m.Measure(ctx, namespace, &result.Spec, all)
-	}
-	if err != nil {
-		result.Status.Unknown = append(result.Status.Unknown,
-			fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", cmp.Or(namespace, tc.Status.Namespace), err))
+	if m != nil {
+		result.Status.Unknown = append(result.Status.Unknown, r.measure(ctx, m, &cs, tc, &result.Spec, all)...)
 	}
 	return all, created, nil
+}
+
+// measure adds usage to the histories of a ClusterScaler's components, and describes what is missing.
+func (r Reader) measure(
+	ctx context.Context, m Measurer, cs *v1alpha1.ClusterScaler, tc *v1alpha1.TenantCluster, spec *v1alpha1.FleetReportSpec, all []report.History,
+) (missing []string) {
+	note := func(namespace string, err error) {
+		if err != nil {
+			missing = append(missing, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", namespace, err))
+		}
+	}
+	var err error
+	home := cs.Namespace
+	if len(cs.Spec.Workloads) == 0 && len(all) > 0 {
+		home, err = tenanttrust.Namespace(ctx, cmp.Or(r.Namespaces, r.Client), tc)
+		note(tc.Status.Namespace, err)
+	}
+	namespaces := slices.Repeat([]string{home}, len(all))
+	for i := range all {
+		if name := target.ScaledTarget(tc, &cs.Status.Components[i]); name != "" {
+			namespaces[i], all[i].Workload, all[i].Container = cs.Namespace, name, target.Etcd
+		}
+	}
+	for namespace, some := range report.ByNamespace(all, namespaces) {
+		note(namespace, m.Measure(ctx, namespace, spec, some))
+	}
+	return missing
 }
 
 // tenantOf returns a ClusterScaler's TenantCluster, or an empty one if it has none.

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -22,6 +23,28 @@ type History struct {
 	Records                              []*v1alpha1.ScalingRecord
 	// Usage, Request and Limit are the measured maximum across pods. They are nil without measurements.
 	Usage, Request, Limit map[model.Resource][]Point
+}
+
+// ByNamespace yields the histories of each namespace but "", and keeps the changes that the caller makes to them.
+// namespaces has the namespace of each history's pods.
+func ByNamespace(all []History, namespaces []string) iter.Seq2[string, []History] {
+	return func(yield func(string, []History) bool) {
+		for _, namespace := range slices.Compact(slices.Sorted(slices.Values(namespaces))) {
+			var some []History
+			var indexes []int
+			for i := range all {
+				if namespaces[i] == namespace {
+					some, indexes = append(some, all[i]), append(indexes, i)
+				}
+			}
+			if namespace != "" && !yield(namespace, some) {
+				return
+			}
+			for j, i := range indexes {
+				all[i] = some[j]
+			}
+		}
+	}
 }
 
 // Point is an amount at a time.

@@ -148,11 +148,11 @@ func (g *Gatherer) writePage(
 ) error {
 	queries, ctx := errgroup.WithContext(ctx)
 	queries.SetLimit(max(g.Workers, 1))
-	found, namespaces := make([]*Scaler, len(all)), g.podNamespaces(ctx, byNamespace, all)
+	found, locations := make([]*Scaler, len(all)), g.locations(ctx, byNamespace, all)
 	for i := range all {
 		queries.Go(func() (err error) {
-			found[i], err = g.gatherScaler(ctx, h, byNamespace[all[i].Namespace], namespaces[i], &all[i])
-			namespaces[i] = nil // Release the checkpoints after the namespace's last ClusterScaler.
+			found[i], err = g.gatherScaler(ctx, h, byNamespace[all[i].Namespace], locations[i], &all[i])
+			locations[i] = nil // Release the checkpoints after the namespace's last ClusterScaler.
 			return err
 		})
 	}
@@ -188,37 +188,51 @@ func (s *Summary) count(scaler *Scaler) {
 // gatherScaler collects the data of one ClusterScaler. A failed usage query aborts the snapshot, because every other
 // query would wait for the same timeout.
 func (g *Gatherer) gatherScaler(
-	ctx context.Context, h *Header, scalerNS *scalerNamespace, podNS *podNamespace, cs *v1alpha1.ClusterScaler,
+	ctx context.Context, h *Header, scalerNS *scalerNamespace, locations []location, cs *v1alpha1.ClusterScaler,
 ) (*Scaler, error) {
 	s := scalerOf(cs)
 	owner := scalerNS.tenants[s.Tenant]
 	s.Created = owner.created
-	profiles, err := podNS.profiles()
-	if err != nil {
-		return nil, err
-	}
-	histories := make([]report.History, len(cs.Status.Components))
-	for i := range cs.Status.Components {
+	histories, namespaces := make([]report.History, len(locations)), make([]string, len(locations))
+	for i, at := range locations {
 		c := &cs.Status.Components[i]
 		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PropertiesOf(cs, c.Name).Container}
 		s.Components = append(s.Components, newComponent(h, cs, c, scalerNS.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
-		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), owner.initial[c.Name])
-	}
-	if g.Usage != nil && podNS.namespace != "" && len(histories) > 0 {
-		err := g.Usage.Used(ctx, podNS.namespace, h.From, h.To, h.Step(), histories)
-		s.Partial = errors.Is(err, fleetreport.ErrPartial)
-		if err != nil && !s.Partial && !errors.Is(err, fleetreport.ErrNoUsage) {
-			return nil, fmt.Errorf("reading the usage of %s/%s: %w", s.Namespace, s.Name, err)
+		s.Components[i].Initial, namespaces[i] = ptr.Deref(c.Declared.DeepCopy(), owner.initial[c.Name]), at.namespace
+		if at.isTarget {
+			histories[i].Workload, histories[i].Container = at.workload.name, target.Etcd
+			s.Components[i].Initial, s.Components[i].Replaced = v1alpha1.Size{}, true
 		}
+	}
+	if err := g.readUsage(ctx, h, s, histories, namespaces); err != nil {
+		return nil, err
 	}
 	for i := range s.Components {
 		if owner.namespaceErr != nil { // The error may name the user, so it is not stored.
 			s.Components[i].Unknown = "the tenant's status.namespace cannot be read, or lacks the tenant's labels"
 			continue
 		}
-		name := s.Components[i].Name
-		key := workload{target.PropertiesOf(cs, name).Kind, target.WorkloadName(cs, name)}
-		g.fillUsage(h, s.Created, &s.Components[i], profiles[key], &histories[i])
+		profiles, err := locations[i].profiles()
+		if err != nil {
+			return nil, err
+		}
+		g.fillUsage(h, s.Created, &s.Components[i], profiles[locations[i].workload], &histories[i])
 	}
 	return s, ctx.Err()
+}
+
+// readUsage adds the usage from Prometheus, if there is one, to histories whose pods run in the given namespaces.
+func (g *Gatherer) readUsage(ctx context.Context, h *Header, s *Scaler, histories []report.History, namespaces []string) error {
+	if g.Usage == nil {
+		return nil
+	}
+	for namespace, some := range report.ByNamespace(histories, namespaces) {
+		switch err := g.Usage.Used(ctx, namespace, h.From, h.To, h.Step(), some); {
+		case errors.Is(err, fleetreport.ErrPartial):
+			s.Partial = true
+		case err != nil && !errors.Is(err, fleetreport.ErrNoUsage):
+			return fmt.Errorf("reading the usage of %s/%s: %w", s.Namespace, s.Name, err)
+		}
+	}
+	return nil
 }

@@ -28,6 +28,7 @@ type tenant struct {
 	namespaceErr error
 	created      time.Time
 	initial      map[string]v1alpha1.Size // by component
+	migrated     *v1alpha1.TenantCluster  // nil unless one of its etcds was migrated
 }
 
 type historyKey struct {
@@ -72,6 +73,9 @@ func (g *Gatherer) loadNamespace(ctx context.Context, h *Header, ns *scalerNames
 			t.namespace, t.namespaceErr = tenanttrust.Namespace(ctx, cmp.Or(g.Reader.Namespaces, g.Reader.Client), tc)
 			for _, size := range tc.Status.Sizes {
 				t.initial[size.Name] = *size.Initial.DeepCopy()
+			}
+			if len(tc.MigrationTargets()) > 0 {
+				t.migrated = tc.DeepCopy()
 			}
 			ns.tenants[tc.Name] = t
 		}
@@ -123,26 +127,36 @@ type profile struct {
 	containers []v1alpha1.ContainerCheckpoint
 }
 
-// podNamespaces returns the namespace of each ClusterScaler's pods. Equal namespaces share one value.
-func (g *Gatherer) podNamespaces(
-	ctx context.Context, byNamespace map[string]*scalerNamespace, all []v1alpha1.ClusterScaler,
-) []*podNamespace {
-	result, named := make([]*podNamespace, len(all)), map[string]*podNamespace{}
+// location is where the pods of a component run.
+type location struct {
+	*podNamespace
+	workload workload
+	// isTarget is true for the target of a migration, which is scaled like a plain workload.
+	isTarget bool
+}
+
+// locations returns those of each ClusterScaler's components. Equal namespaces share one value.
+func (g *Gatherer) locations(ctx context.Context, byNamespace map[string]*scalerNamespace, all []v1alpha1.ClusterScaler) [][]location {
+	result, named := make([][]location, len(all)), map[string]*podNamespace{}
 	for i := range all {
 		cs := &all[i]
-		namespace := cs.Namespace
-		if tenant := target.TenantOf(cs); tenant != "" {
-			namespace = byNamespace[cs.Namespace].tenants[tenant].namespace
-		}
-		if named[namespace] == nil {
-			entry := &podNamespace{namespace: namespace, wanted: map[workload]bool{}}
-			entry.profiles = sync.OnceValues(func() (map[workload]*profile, error) { return g.readProfiles(ctx, entry) })
-			named[namespace] = entry
-		}
-		result[i] = named[namespace]
+		owner := byNamespace[cs.Namespace].tenants[target.TenantOf(cs)]
 		for j := range cs.Status.Components {
-			name := cs.Status.Components[j].Name
-			result[i].wanted[workload{target.PropertiesOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
+			c := &cs.Status.Components[j]
+			namespace, at := owner.namespace, location{workload: workload{target.PropertiesOf(cs, c.Name).Kind, target.WorkloadName(cs, c.Name)}}
+			if target.TenantOf(cs) == "" {
+				namespace = cs.Namespace
+			} else if owner.migrated != nil && target.ScaledTarget(owner.migrated, c) != "" {
+				namespace, at.workload.name, at.isTarget = cs.Namespace, target.ScaledTarget(owner.migrated, c), true
+			}
+			if named[namespace] == nil {
+				entry := &podNamespace{namespace: namespace, wanted: map[workload]bool{}}
+				entry.profiles = sync.OnceValues(func() (map[workload]*profile, error) { return g.readProfiles(ctx, entry) })
+				named[namespace] = entry
+			}
+			at.podNamespace = named[namespace]
+			at.wanted[at.workload] = true
+			result[i] = append(result[i], at)
 		}
 	}
 	return result

@@ -94,6 +94,7 @@ export interface Component {
 
 export interface Tenant extends Row {
   isTenant: boolean;
+  etcdCluster?: string;
   hasGateway: boolean;
   conditions?: Condition[];
   components?: Component[];

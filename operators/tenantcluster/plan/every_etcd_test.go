@@ -245,6 +245,17 @@ func TestSharedNodeOfAnyEtcdIsReportedOnTheTenant(t *testing.T) {
 	})
 }
 
+func TestSharedNodeOfAMigrationTargetOutranksASharedZone(t *testing.T) {
+	forEachEtcd(t, "etcd: {members: 3}", func(t *testing.T, w etcdWorld) {
+		for _, e := range allEtcds(w.o) {
+			e.Cluster.Status.Conditions = []metav1.Condition{tenant.ConditionFalse(v1alpha1.QuorumSpreadCondition, "SharedZone", "")}
+		}
+		target := &w.migrate().Status
+		target.Conditions = append(target.Conditions, tenant.ConditionFalse(v1alpha1.QuorumSpreadCondition, "SharedNode", "roomy-0, roomy-1 share node a"))
+		wantCondition(t, Decide(w.o, w.c), v1alpha1.QuorumSpreadCondition, "False SharedNode: ", "roomy-0")
+	})
+}
+
 func TestGatewayKeepsItsBackendsWhileAnyEtcdClusterIsRecreated(t *testing.T) {
 	forEachEtcd(t, "networkPolicy: {}", func(t *testing.T, w etcdWorld) {
 		w.o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{Etcd: {Deployed: true}, "etcd-pods": {Deployed: true}}

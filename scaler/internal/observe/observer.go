@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -217,7 +218,8 @@ func addPeers(all []Observation) {
 		for j := range all {
 			other := &all[j].Observed
 			peers := o.Component == target.APIServer && other.Quorum || servesLargeLists(o.Component) && other.Component == target.APIServer
-			initial := other.Initial.Limits.Memory
+			// The target of a migration has no initial size, so its limit before the last scale-up stands in.
+			initial := cmp.Or(other.Initial.Limits.Memory, other.Carried.From.Limits.Memory)
 			if !peers || initial == 0 || o.Now.Sub(other.Rescued) > all[i].Policy.RepeatWithin {
 				continue
 			}

@@ -23,6 +23,8 @@ func TestPeers(t *testing.T) {
 	}
 	unknownInitial := enlarged("etcd", 300, time.Minute)
 	unknownInitial.Observed.Initial = model.Size{}
+	migrated := unknownInitial
+	migrated.Observed.Carried.From.Limits.Memory = 200 << 20
 	for name, tc := range map[string]struct {
 		others []Observation
 		want   map[string]model.Peer
@@ -38,6 +40,9 @@ func TestPeers(t *testing.T) {
 		"other dedicated etcds do": {
 			[]Observation{enlarged("etcd-secrets", 100, 0), enlarged("etcd-pods", 100, 0), enlarged("kube-apiserver", 200, time.Minute)},
 			map[string]model.Peer{"etcd-secrets": peer("kube-apiserver", 200), "etcd-pods": peer("kube-apiserver", 200)},
+		},
+		"the target of a migration": {
+			[]Observation{migrated, enlarged("kube-apiserver", 100, 0)}, map[string]model.Peer{"kube-apiserver": peer("etcd", 150)},
 		},
 		"an old rescue":           {others: []Observation{enlarged("etcd", 300, 31*time.Minute), enlarged("kube-apiserver", 100, 0)}},
 		"growth without a rescue": {others: []Observation{enlarged("etcd", 300, 0), enlarged("kube-apiserver", 100, 0)}},

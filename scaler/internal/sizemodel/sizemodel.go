@@ -145,6 +145,9 @@ func (e *Estimator) addSamples(ctx context.Context, cs *v1alpha1.ClusterScaler, 
 	now, minHistory, scale := e.clock.Now(), plan.Defaults().History, convert.ScaleFromAPI(cs.Status.Scale)
 	scale.Requests = 0 // Ignore the request rate: a startup or a list storm must not become a lasting size.
 	for _, name := range target.ComponentsOf(tc) {
+		if tc.MigrationTargetOf(name) != "" { // Its profile is that of an idle etcd.
+			continue
+		}
 		part := target.PropertiesOf(cs, name)
 		profile := e.profiles.Select(profiles, part.Kind, target.WorkloadName(cs, name), part.Container)
 		for _, r := range resources {

@@ -8,7 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -42,5 +44,12 @@ func TestATenantContributesOnlyItsOwnProfiles(t *testing.T) {
 		if err := e.addSamples(t.Context(), cs, samples); err != nil || len(samples) != want {
 			t.Errorf("%s: got samples %v, error %v; want %d", name, samples, err, want)
 		}
+	}
+	migrated := client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "next"}}}`))
+	samples := map[modelKey][]fit.Tenant{}
+	err := errors.Join(c.Patch(t.Context(), &v1alpha1.TenantCluster{Namespace: "fleet", Name: "owner"}, migrated),
+		e.addSamples(t.Context(), &v1alpha1.ClusterScaler{Namespace: "fleet", Name: "owner"}, samples))
+	if err != nil || len(samples) > 0 {
+		t.Errorf("the idle source of a migration contributes %v, error %v", samples, err)
 	}
 }

@@ -104,3 +104,12 @@ func WorkloadKind(component string) string {
 func isEtcd(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, Etcd) })
 }
+
+// ScaledTarget names the migration target that a tenant's component in a ClusterScaler's status describes, or returns "".
+// Its pods run in the ClusterScaler's namespace. With an imported target, the status still describes the source.
+func ScaledTarget(tc *v1alpha1.TenantCluster, c *v1alpha1.ScaledComponent) string {
+	if c.TargetUID == tc.UID {
+		return ""
+	}
+	return tc.MigrationTargetOf(c.Name)
+}

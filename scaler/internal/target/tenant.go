@@ -128,9 +128,8 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 // followMigration replaces an etcd component with the standalone EtcdCluster to which it was migrated, which is scaled
 // like a plain workload. An imported cluster has no StatefulSet, so the component stays as it is.
 func (r *Resolver) followMigration(ctx context.Context, c *Component, tc *v1alpha1.TenantCluster) error {
-	resource, isEtcd := v1alpha1.EtcdComponent(c.Name)
-	name := tc.ServingEtcdCluster(resource)
-	if !isEtcd || name == resource.ClusterName(tc.Name) {
+	name := tc.MigrationTargetOf(c.Name)
+	if name == "" {
 		return nil
 	}
 	ref := v1alpha1.WorkloadComponent{Name: c.Name, Kind: kindStatefulSet, Workload: name, Container: Etcd}

@@ -15,7 +15,11 @@ import (
 )
 
 // etcdFeatures records which backup and inspection features are active for an EtcdCluster. Suspended ones do not count.
-type etcdFeatures struct{ backup, encryptedBackup, workingBackup, drill, inspection bool }
+type etcdFeatures struct {
+	backup, encryptedBackup, workingBackup, drill, inspection bool
+	// fewMembers is true for a standalone cluster with fewer than three members.
+	fewMembers bool
+}
 
 // checkProduction warns about tenants that lack a setting that defaults.production in the region chart would enable. A
 // backup counts only after it has reported that it works.
@@ -31,7 +35,7 @@ func (c *cluster) checkProduction(ctx context.Context) (Result, error) {
 	var names, details []string
 	for i := range tenants {
 		t := &tenants[i]
-		if gaps := slices.Concat(specGaps(&t.Spec), etcdGaps(t, features)); len(gaps) > 0 {
+		if gaps := slices.Concat(specGaps(t), etcdGaps(t, features)); len(gaps) > 0 {
 			name := client.ObjectKeyFromObject(t).String()
 			names, details = append(names, name), append(details, name+" lacks "+strings.Join(gaps, ", "))
 		}
@@ -56,7 +60,13 @@ func ignoreMissingKind(err error) error {
 func (c *cluster) etcdFeatures(ctx context.Context) (map[client.ObjectKey]etcdFeatures, error) {
 	backups, backupsErr := list[v1alpha1.EtcdBackup](ctx, c, &v1alpha1.EtcdBackupList{})
 	inspections, inspectionsErr := list[v1alpha1.EtcdInspection](ctx, c, &v1alpha1.EtcdInspectionList{})
+	clusters, clustersErr := list[v1alpha1.EtcdCluster](ctx, c, &v1alpha1.EtcdClusterList{})
 	all := map[client.ObjectKey]etcdFeatures{}
+	for i := range clusters {
+		if m := clusters[i].Spec.Managed; m != nil {
+			all[client.ObjectKeyFromObject(&clusters[i])] = etcdFeatures{fewMembers: m.Members < 3}
+		}
+	}
 	for i := range backups {
 		spec := &backups[i].Spec
 		key := client.ObjectKey{Namespace: backups[i].Namespace, Name: spec.ClusterRef.Name}
@@ -73,7 +83,7 @@ func (c *cluster) etcdFeatures(ctx context.Context) (map[client.ObjectKey]etcdFe
 		f.inspection = f.inspection || !inspections[i].Spec.Suspend
 		all[key] = f
 	}
-	return all, errors.Join(ignoreMissingKind(backupsErr), ignoreMissingKind(inspectionsErr))
+	return all, errors.Join(ignoreMissingKind(backupsErr), ignoreMissingKind(inspectionsErr), ignoreMissingKind(clustersErr))
 }
 
 func isWorking(backup *v1alpha1.EtcdBackupStatus) bool {
@@ -102,11 +112,12 @@ func missing(parts ...requirement) (names []string) {
 	return names
 }
 
-func specGaps(spec *v1alpha1.TenantClusterSpec) []string {
+func specGaps(t *v1alpha1.TenantCluster) []string {
+	spec, allMigrated := &t.Spec, len(t.MigrationTargets()) == len(t.ServingEtcdClusters())
 	return missing(
 		requirement{"a second API server (replicas)", spec.Replicas != nil && *spec.Replicas >= 2},
 		requirement{"standbyControllers", spec.StandbyControllers},
-		requirement{"three etcd members (etcd.members)", spec.Etcd.Members >= 3},
+		requirement{"three etcd members (etcd.members)", spec.Etcd.Members >= 3 || allMigrated},
 		requirement{"encryption", spec.Encryption != nil},
 		requirement{"networkPolicy", spec.NetworkPolicy != nil},
 		requirement{"apiGateway", spec.APIGateway != nil},
@@ -122,6 +133,7 @@ func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatu
 	for _, name := range t.ServingEtcdClusters() {
 		f := features[client.ObjectKey{Namespace: t.Namespace, Name: name}]
 		gaps = append(gaps, missing(
+			requirement{"three members of " + name + " (managed.members)", !f.fewMembers},
 			requirement{"an active EtcdBackup of " + name, f.backup},
 			requirement{"a current and intact backup of " + name, f.workingBackup || !f.backup},
 			requirement{"encryption of the backup of " + name, f.encryptedBackup || !f.backup},

@@ -60,11 +60,13 @@ func production(f fixture) {
 	f.apply(backup, "paused", "next", true)
 	f.apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdInspection, metadata: {name: paused, namespace: fleet},
   spec: {clusterRef: {name: next}, suspend: true}}`)
+	f.apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdCluster, metadata: {name: next, namespace: fleet},
+  spec: {managed: {version: v3.6.14, members: 1}}}`)
 	f.apply(backup, "plain", "a-pods", false)
 	f.must(f.client.Status().Patch(f.Context(), &v1alpha1.TenantCluster{Namespace: "fleet", Name: "a"},
 		client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "next"}, "dedicatedEtcds": [
 		{"name": "etcd-pods", "resource": "pods", "routed": true}, {"name": "etcd-leases", "resource": "leases"}]}}`))))
-	expectDetails("an active EtcdBackup of next, an active EtcdInspection of next, a current and intact backup of a-pods, " +
-		"encryption of the backup of a-pods, " +
+	expectDetails("three members of next (managed.members), an active EtcdBackup of next, an active EtcdInspection of next, " +
+		"a current and intact backup of a-pods, encryption of the backup of a-pods, " +
 		"a drillSchedule for the backup of a-pods, an active EtcdInspection of a-pods")
 }

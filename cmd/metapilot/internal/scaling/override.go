@@ -268,6 +268,10 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 	if err != nil {
 		return err
 	}
+	if target := tc.MigrationTargetOf(o.Name); target != "" {
+		return fmt.Errorf("%s was migrated to EtcdCluster %s, which --direct cannot resize; if Metapilot runs that cluster, "+
+			"raise its spec.managed.resources", o.Name, target)
+	}
 	i := slices.IndexFunc(tc.Status.Sizes, func(s v1alpha1.ComponentSize) bool { return s.Name == o.Name })
 	if i < 0 || !sizesAreCurrent(&tc) {
 		return fmt.Errorf("the master-operator has not reported the current size of %s yet; retry, or run metapilot doctor", o.Name)

@@ -174,8 +174,8 @@ export function TenantPage({ id }: { id: Ref }) {
               </span>
             ),
         )}
-        {tenant?.isTenant && (
-          <a class="button" href={pathOf("etcd", tenant)}>
+        {tenant?.etcdCluster && (
+          <a class="button" href={pathOf("etcd", { ...tenant, name: tenant.etcdCluster })}>
             etcd cluster
           </a>
         )}

@@ -176,18 +176,20 @@ func (in Input) nodeRestrictionEnabled() metav1.Condition {
 		"replaced it; their next rollout adds it, and adding it to that flag in spec.apiServer.extraArgs starts one")
 }
 
-// quorumSpread copies the first warning of an EtcdCluster that members share a node or a zone. A single member is the
-// user's choice, and gets no warning.
+// quorumSpread copies the most serious warning that members share a node or a zone, from the EtcdClusters that have the
+// tenant's data. A single member is the user's choice, and gets no warning.
 func (in Input) quorumSpread() metav1.Condition {
 	spread := metav1.Condition{
 		Type: v1alpha1.QuorumSpreadCondition, Status: metav1.ConditionUnknown, Reason: "NotApplicable",
 		Message: "etcd has one member, or its EtcdCluster has not reported the members' nodes",
 	}
+	severity := map[string]int{"SharedZone": 1, "SharedNode": 2}
 	for _, e := range slices.Backward(in.Etcds) {
-		c := tenant.FindCondition(e.Status().Conditions, spread.Type)
-		if c != nil && in.Tenant.Spec.Etcd.Members > 1 && (c.Status == metav1.ConditionFalse || spread.Status != metav1.ConditionFalse) {
-			spread.Status, spread.Reason, spread.Message = c.Status, c.Reason, e.Named(c.Message)
+		c := tenant.FindCondition(e.ServingStatus().Conditions, spread.Type)
+		if c == nil || c.Reason == "SingleMember" || severity[c.Reason] < severity[spread.Reason] {
+			continue
 		}
+		spread.Status, spread.Reason, spread.Message = c.Status, c.Reason, e.Named(c.Message)
 	}
 	return spread
 }
