@@ -323,10 +323,10 @@ rules:
 - {apiGroups: [metapilot.io], resources: [etcdrestores], verbs: [create]}
 # For owner references that block deletion.
 - {apiGroups: [metapilot.io], resources: [etcdbackups/finalizers, etcdrestores/finalizers], verbs: [update]}
-# A split is an EtcdMigration. A migration seeds its target with an EtcdRestore, and copies the source's EtcdBackups.
+# A split is an EtcdMigration. A migration seeds its target with an EtcdRestore, and copies the source's EtcdBackups and EtcdInspections.
 - {apiGroups: [metapilot.io], resources: [etcdmigrations], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [etcdmigrations/status, etcdmigrations/finalizers], verbs: [update, patch]}
-- {apiGroups: [metapilot.io], resources: [etcdbackups, etcdrestores], verbs: [create, delete]}
+- {apiGroups: [metapilot.io], resources: [etcdbackups, etcdinspections, etcdrestores], verbs: [create, delete]}
 # To expand the volumes of etcd members, and to replace lost ones.
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, create, patch, delete]}
 # For the zones of etcd members, and the number of tenants that may start at once.
