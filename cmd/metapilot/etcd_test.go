@@ -273,9 +273,9 @@ func (f etcdFixture) testMigrated(t *testing.T) {
 	setGateway(`{"phase": "Ready", "routes": [{"cluster": "next"}]}`)
 	defer setGateway("null")
 	f.check(t, map[string]string{
-		"backup main --wait=false":     "error: moved the data of main to EtcdCluster next",
-		"inspect main --checks health": "Warning: main was migrated",
-		"keys main":                    "Warning: main was migrated, and its current data is in EtcdCluster next.",
+		"backup main --wait=false":    "error: moved the data of main to EtcdCluster next",
+		"inspect main --checks quota": "Warning: main was migrated",
+		"keys main":                   "Warning: main was migrated, and its current data is in EtcdCluster next.",
 	})
 }
 
