@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 
@@ -53,6 +54,11 @@ func neededRoles(scalers []v1alpha1.ClusterScaler) map[string]string {
 	roles := map[string]string{}
 	for i := range scalers {
 		cs := &scalers[i]
+		// A tenant's component has a workload's UID only if it is the target of a migration.
+		isWorkload := func(c v1alpha1.ScaledComponent) bool { return strings.Contains(string(c.TargetUID), "/") }
+		if len(cs.Spec.Workloads) == 0 && mayResize(cs) && slices.ContainsFunc(cs.Status.Components, isWorkload) {
+			roles[cs.Namespace] = "cluster-scaler-workloads"
+		}
 		for _, w := range cs.Spec.WorkloadComponents() {
 			templateIsReadOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == w.Name && c.Declared != nil }
 			switch {
@@ -72,7 +78,7 @@ func (c *cluster) checkWorkloadPermissions(ctx context.Context) (Result, error) 
 	roles := neededRoles(scalers)
 	namespaces := slices.Sorted(maps.Keys(roles))
 	if len(namespaces) == 0 {
-		return skip("no ClusterScaler resizes plain workloads"), err
+		return skip("no ClusterScaler resizes plain workloads or the target of a migration"), err
 	}
 	var denied []string
 	for _, namespace := range namespaces {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"maps"
 	"testing"
 
 	"sigs.k8s.io/yaml"
@@ -21,5 +22,14 @@ func TestNeededRoles(t *testing.T) {
 		if got := neededRoles(scalers)[""]; got != want {
 			t.Errorf("%s: got %q, want %q", given, got, want)
 		}
+	}
+}
+
+func TestMigratedTenantNeedsTheRoleForWorkloads(t *testing.T) {
+	scalers := []v1alpha1.ClusterScaler{{Namespace: "ordinary", Name: "a"}, {Namespace: "migrated", Name: "b"}}
+	scalers[0].Status.Components = []v1alpha1.ScaledComponent{{Name: "etcd", TargetUID: "tenant-uid"}}
+	scalers[1].Status.Components = []v1alpha1.ScaledComponent{{Name: "etcd", TargetUID: "statefulset-uid/etcd"}}
+	if got := neededRoles(scalers); !maps.Equal(got, map[string]string{"migrated": "cluster-scaler-workloads"}) {
+		t.Errorf("got %v", got)
 	}
 }

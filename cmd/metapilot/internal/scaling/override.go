@@ -269,8 +269,8 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 		return err
 	}
 	if target := tc.MigrationTargetOf(o.Name); target != "" {
-		return fmt.Errorf("%s was migrated to EtcdCluster %s, which --direct cannot resize; if Metapilot runs that cluster, "+
-			"raise its spec.managed.resources", o.Name, target)
+		return fmt.Errorf("the override is saved for the cluster-scaler, but %s was migrated to EtcdCluster %s, which --direct "+
+			"cannot resize; if that cluster is a managed one, raise its spec.managed.resources", o.Name, target)
 	}
 	i := slices.IndexFunc(tc.Status.Sizes, func(s v1alpha1.ComponentSize) bool { return s.Name == o.Name })
 	if i < 0 || !sizesAreCurrent(&tc) {
