@@ -362,14 +362,16 @@ func (m *meter) stores(pod *corev1.Pod, nodes int64) {
 	}}
 }
 
-// asked wakes the scaler, and returns how often it has observed the pod.
+// asked wakes the scaler, and returns how often it has observed the pod. It raises no alarms before the first observation:
+// they would name only other pods, and starve the first reconcile of a ClusterScaler in the initial list, which has low priority.
 func (m *meter) asked(pod *corev1.Pod) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.wake != nil {
+	count := m.looks[pod.Namespace+"/"+pod.Name]
+	if m.wake != nil && count > 0 {
 		m.wake()
 	}
-	return m.looks[pod.Namespace+"/"+pod.Name]
+	return count
 }
 
 // looked returns how often the scaler has observed the pod.
