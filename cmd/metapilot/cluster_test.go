@@ -152,6 +152,40 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 	t.Run("young tenant", func(t *testing.T) { testYoungTenant(t, run, env) })
 	t.Run("override during a rollout", func(t *testing.T) { testOverrideDuringRollout(t, run, c) })
 	t.Run("another operator's control plane", func(t *testing.T) { testOtherOperator(t, run, c) })
+	t.Run("gateway and migration target", func(t *testing.T) { testPodsOfEveryEtcd(t, run, c) })
+}
+
+func testPodsOfEveryEtcd(t *testing.T, run runner, c client.Client) {
+	create(t, c, strings.NewReplacer("CLUSTER", v1alpha1.EtcdClusterLabel).Replace(`
+{apiVersion: v1, kind: Namespace, metadata: {name: tc-moved}}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: TenantCluster
+metadata: {name: moved, namespace: default}
+spec: {version: v1.36.3}
+status: {namespace: tc-moved, etcd: {servedBy: next}}
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: etcd-gateway-a
+  namespace: tc-moved
+  labels: {app.kubernetes.io/name: etcd-gateway, CLUSTER: moved, metapilot.io/tenant: moved, metapilot.io/fleet: default}
+spec: {containers: [{name: main, image: main, resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 128Mi}}}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: next-0, namespace: default, labels: {app.kubernetes.io/name: etcd, CLUSTER: next}}
+spec: {containers: [{name: main, image: main, resources: {requests: {cpu: 100m, memory: 256Mi}}}]}`))
+	for args, want := range map[string]string{
+		"status -n default":       "150m 320Mi",
+		"status -n default moved": "etcd-gateway-a false 0 50m 64Mi 128Mi",
+		"status moved -n default": "default/next-0 false 0 100m 256Mi - -",
+	} {
+		if got, _ := run(t, args); !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
+			t.Errorf("%s: want %q in\n%s", args, want, got)
+		}
+	}
 }
 
 // These commands need only their own objects, so they share an API server, which takes seconds to start.

@@ -90,7 +90,7 @@ var guardRemedies = map[string]string{
 	"probe":         "restore the tenant's API server, or the cluster-scaler's access to it; see metapilot status",
 	"missing-data":  "wait for more usage history; if none arrives, run metapilot doctor and metapilot explain profile WORKLOAD",
 	"fleet-health":  "find the failing tenants with metapilot report; scale-down resumes after they recover",
-	"cause":         "fix the root cause that is listed for the component below",
+	"cause":         "fix the root cause that metapilot explain lists for the component",
 	"tolerance":     "none needed; to apply smaller changes, lower tolerancePercent",
 	"cooldown":      "wait for the cooldown to end; to raise the size now, use metapilot override",
 	"step":          "change the step size in the ClusterScaler or a ScalingPolicy",

@@ -61,7 +61,7 @@ func TestTenantMovesBackToItsOwnEtcd(t *testing.T) {
 func (b *busyTenant) targetIsReportedAndInspected() {
 	b.awaitField("tenantcluster/busy", "{.status.etcd.leader}", "next-0")
 	b.awaitField("etcdinspections", `{.items[?(@.spec.clusterRef.name=="next")].status.checks[?(@.name=="health")].result}`, "Passed")
-	if out, err := hosted.Metapilot(b.Context(), b.Scenario, "status", b.Name); err != nil || !strings.Contains(out, "\nnext-0 ") {
+	if out, err := hosted.Metapilot(b.Context(), b.Scenario, "status", b.Name); err != nil || !strings.Contains(out, "/next-0 ") {
 		b.Errorf("metapilot status lacks the target's member: %v\n%s", err, out)
 	}
 }

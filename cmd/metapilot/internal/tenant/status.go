@@ -116,7 +116,7 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, headline *explain
 		{Name: "Age"}, cli.WideColumn("Node"),
 	}}
 	for _, p := range pods {
-		podTable.Add(p.name, strconv.FormatBool(p.ready), fmt.Sprint(p.restarts), p.requests.formatRequests(), p.memoryLimit.String(),
+		podTable.Add(p.name, strconv.FormatBool(p.ready), fmt.Sprint(p.restarts), p.requests.formatRequests(), p.formatMemoryLimit(),
 			p.usage.String(), explain.FormatAge(p.created, now), p.node)
 	}
 	conditionTable := render.Table{Empty: "No conditions: " + explain.NotReconciledMessage(tc, now), Columns: []render.Column{

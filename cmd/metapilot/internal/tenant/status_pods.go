@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/labels"
 	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -25,6 +26,14 @@ type podSummary struct {
 	requests, usage resources
 	memoryLimit     resource.Quantity
 	created         time.Time
+}
+
+// formatMemoryLimit shows a dash for a pod without a limit.
+func (p *podSummary) formatMemoryLimit() string {
+	if p.memoryLimit.IsZero() {
+		return "-"
+	}
+	return p.memoryLimit.String()
 }
 
 // resources is a sum of CPU and memory. Its zero value is unknown, which is not the same as zero.
@@ -66,24 +75,35 @@ func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) 
 	if tc.Status.Namespace == "" {
 		return nil, nil
 	}
-	list, err := tenanttrust.Pods(ctx, c, tc, client.HasLabels{v1alpha1.ComponentLabel})
+	list, err := tenanttrust.Pods(ctx, c, tc, client.HasLabels{v1alpha1.TenantLabel})
 	if err != nil {
 		return nil, fmt.Errorf("listing the pods of tenant %s: %w", tc.Name, err)
 	}
 	usage := readUsage(ctx, c, tc.Status.Namespace)
-	components := plan.ComponentsOf(tc)
-	for _, spec := range tc.Spec.ExtraComponents {
-		components = append(components, auxiliary.Extra(spec).Name)
-	}
-	for _, component := range components {
+	for _, selector := range componentSelectors(tc) {
 		for i := range list.Items {
-			if p := &list.Items[i]; p.Labels[v1alpha1.ComponentLabel] == component {
+			if p := &list.Items[i]; selector.AsSelectorPreValidated().Matches(labels.Set(p.Labels)) {
 				pods = append(pods, summarizePod(p, usage[p.Name]))
 			}
 		}
 	}
 	members, err := readTargetPods(ctx, c, tc)
 	return append(pods, members...), err
+}
+
+// componentSelectors returns the labels of each component's pods, in the order in which they are shown.
+func componentSelectors(tc *v1alpha1.TenantCluster) (all []labels.Set) {
+	var gateways []labels.Set
+	for _, name := range plan.ComponentsOf(tc) {
+		all = append(all, labels.Set{v1alpha1.ComponentLabel: name})
+		if dedicated, isEtcd := v1alpha1.EtcdComponent(name); isEtcd {
+			gateways = append(gateways, auxiliary.EtcdGateway(dedicated).Selector(tc.Name))
+		}
+	}
+	for _, spec := range tc.Spec.ExtraComponents {
+		all = append(all, labels.Set{v1alpha1.ComponentLabel: auxiliary.Extra(spec).Name})
+	}
+	return append(all, gateways...)
 }
 
 // readTargetPods returns the members of the EtcdClusters to which the tenant's data was migrated. They run in the
@@ -97,7 +117,9 @@ func readTargetPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantClu
 		}
 		usage := readUsage(ctx, c, tc.Namespace)
 		for i := range list.Items {
-			pods = append(pods, summarizePod(&list.Items[i], usage[list.Items[i].Name]))
+			member := summarizePod(&list.Items[i], usage[list.Items[i].Name])
+			member.name = tc.Namespace + "/" + member.name
+			pods = append(pods, member)
 		}
 	}
 	return pods, nil
