@@ -58,9 +58,13 @@ func testOverride(t *testing.T, c client.Client, kubeconfig string) {
 func overridable(t *testing.T, c client.Client) {
 	t.Helper()
 	const size = "size: {requests: {cpu: 50m, memory: 96Mi}, limits: {memory: 512Mi}}"
+	var expired []string // as many as the list takes
+	for _, resource := range v1alpha1.DedicatedResources()[:7] {
+		expired = append(expired, "{name: "+resource.Component()+`, memory: 1Gi, reason: import, until: "2020-01-01T00:00:00Z"}`)
+	}
 	for kind, rest := range map[string]string{
 		"TenantCluster": "spec: {version: v1.36.3}, status: {observedGeneration: 1, sizes: [{name: etcd, replicas: 1, " + size + "}]}",
-		"ClusterScaler": "spec: {}, status: {components: [{name: etcd, " + size + "}]}",
+		"ClusterScaler": "spec: {overrides: [" + strings.Join(expired, ", ") + "]}, status: {components: [{name: etcd, " + size + "}]}",
 	} {
 		u := &unstructured.Unstructured{}
 		must(t, yaml.Unmarshal([]byte("{apiVersion: metapilot.io/v1alpha1, metadata: {name: demo, namespace: default}, kind: "+kind+", "+rest+"}"), &u.Object))

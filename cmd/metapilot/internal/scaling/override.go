@@ -191,7 +191,8 @@ func clearOverride(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 	return nil
 }
 
-// replaceOverride removes a component's override, whoever wrote it, and adds the given one, if any.
+// replaceOverride removes a component's override, whoever wrote it, and adds the given one, if any. That one also replaces
+// the expired ones, which would count against the list's maximum length.
 func replaceOverride(
 	ctx context.Context, c client.Client, cs *v1alpha1.ClusterScaler, component string, next ...v1alpha1.SizeOverride,
 ) (existed bool, err error) {
@@ -202,7 +203,9 @@ func replaceOverride(
 		}
 		live.DeepCopyInto(cs)
 		others := slices.DeleteFunc(cs.Spec.Overrides, func(o v1alpha1.SizeOverride) bool { return o.Name == component })
-		existed, cs.Spec.Overrides = len(others) < len(live.Spec.Overrides), append(others, next...)
+		existed = len(others) < len(live.Spec.Overrides)
+		others = slices.DeleteFunc(others, func(o v1alpha1.SizeOverride) bool { return len(next) > 0 && !o.Active(time.Now()) })
+		cs.Spec.Overrides = append(others, next...)
 		patch := client.MergeFromWithOptions(&live, client.MergeFromWithOptimisticLock{})
 		// Strict, because a CRD of an earlier release would drop the field silently.
 		return c.Patch(ctx, cs, patch, client.FieldOwner(overrideManager), client.FieldValidation(metav1.FieldValidationStrict))
