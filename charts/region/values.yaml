@@ -33,7 +33,7 @@ defaults:
   # cluster, and `enabled: false` to exempt one.
   inspection: {}
   # Specs of a tenant's own EtcdClusters, such as `main: {gateway: {presets: [Events]}}`. The keys are `main` and, for a
-  # tenant with dedicated etcds, `events`, `leases` and `pods`. For a tenant that exists already, Helm needs
+  # tenant with dedicated etcds, their resources, such as `events`. For a tenant that exists already, Helm needs
   # `--take-ownership`.
   etcdClusters: {}
 

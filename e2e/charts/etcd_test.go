@@ -20,6 +20,7 @@ defaults:
 tenants:
   "1001": {spec: {initialData: Restore}}
   guarded: {preset: M, etcdClusters: {main: {gateway: {presets: [Events]}}, events: {monitoring: false}}}
+  split: {spec: {etcd: {dedicated: [secrets]}}, etcdClusters: {secrets: {monitoring: false}}}
   scratch: {backup: {enabled: false}, inspection: {enabled: false}}
 etcdClusters:
   locks: {spec: {managed: {version: v3.6.8, members: 5}}, backup: {storage: {volume: {claimName: nfs}, prefix: own}}}
@@ -56,6 +57,7 @@ func TestEtcdValuesAreMergedOverTheDefaults(t *testing.T) {
 		"EtcdInspection/legacy":      `{clusterRef: {name: legacy}, interval: 1h}`,
 		"EtcdCluster/guarded":        `{tenant: {}, gateway: {presets: [Events]}}`,
 		"EtcdCluster/guarded-events": `{tenant: {resource: events}, monitoring: false}`,
+		"EtcdCluster/split-secrets":  `{tenant: {resource: secrets}, monitoring: false}`,
 		"EtcdCluster/locks":          `{managed: {version: v3.6.8, members: 5}}`,
 		"TenantCluster/1001":         `{version: v1.36.3, deletionPolicy: BackupAndDelete, initialData: Restore}`,
 	} {
@@ -81,6 +83,7 @@ func TestInvalidEtcdValuesAreRejected(t *testing.T) {
 	for given, want := range map[string]string{
 		`tenants: {a: {backup: {drillSchedule: "@daily"}}}`:                  "tenants.a.backup has no storage",
 		`tenants: {a: {backup: {clusterRef: {name: b}}}}`:                    "'clusterRef' not allowed",
+		`tenants: {a: {etcdClusters: {widgets: {}}}}`:                        "widgets",
 		`etcdClusters: {a: {}}`:                                              "missing property 'spec'",
 		`etcdClusters: {a: {spec: {tenant: {}}}}`:                            "'tenant' not allowed",
 		`{tenants: {a: {}}, etcdClusters: {a: {spec: {monitoring: false}}}}`: "a tenant has the same name",

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 // TestSchemaKnowsTheKinds: the chart region takes specs of our kinds as values, so that a mistake in one is told before anything is installed.
@@ -36,6 +38,8 @@ func TestSchemaKnowsTheKinds(t *testing.T) {
 		delete(fields(kind), "clusterRef")
 		fields(kind)["enabled"] = map[string]any{"type": "boolean"}
 	}
+	etcds := []v1alpha1.DedicatedResource{"main"}
+	fields("tenant")["etcdClusters"].(map[string]any)["propertyNames"] = map[string]any{"enum": append(etcds, v1alpha1.DedicatedResources()...)}
 	out, err := json.MarshalIndent(schema, "", " ")
 	if err != nil {
 		t.Fatal(err)
