@@ -39,6 +39,8 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/nodecache"
+	"github.com/metapilot/metapilot/operators/nodeoperation"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -61,6 +63,8 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 	f.must(err)
 	objects, err := etcdcache.New(m, nil)
 	f.must(err)
+	nodes, err := nodecache.New(m)
+	f.must(err)
 	f.client, err = client.New(env.Config, client.Options{Scheme: scheme})
 	f.must(err)
 	k := kubelettest.Start(t, f.client, agent)
@@ -71,6 +75,7 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 	members.SetPeerURL(func(names etcdnames.Cluster, i int32) string { return k.Translate(names.PeerURL(i)) })
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		members,
+		&nodeoperation.Reconciler{Client: c, Cluster: nodes, Direct: direct, Recorder: events, Clock: now, Namespace: fleet},
 		&tenantcluster.Sizer{Client: readOnlyPods{c}, Clock: now, StoreOnly: true},
 		&tenantcluster.Reconciler{
 			Client: c, Direct: direct, Recorder: events, Clock: now, Dialer: k.Dial,
@@ -78,7 +83,7 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 		},
 		&standalone.Reconciler{
 			Client: c, Direct: direct, Recorder: events, Clock: now, Cache: objects, Dialer: k.Dial,
-			Config: standaloneplan.Config{Images: images},
+			Config: standaloneplan.Config{Images: images}, Workers: parallelPairs,
 		},
 		&etcdbackup.Reconciler{Client: c, Direct: direct, Recorder: events, Clock: now, Cache: objects, Config: agents, Locate: k.Locate},
 		&etcdrestore.Reconciler{
@@ -119,6 +124,8 @@ type subject struct {
 	field  string
 	names  etcdnames.Cluster
 	access member.Access
+	// members is the size with which a test of overlapping operations has created it.
+	members int32
 	// written is the number of acknowledged keys, and revision that of the last.
 	written, revision int64
 	// before is the status at the end of the previous scenario.

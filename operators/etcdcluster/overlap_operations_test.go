@@ -5,14 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // operation describes how a user requests an operation, and sees that it has started.
@@ -28,41 +29,82 @@ type operation struct {
 	holds func(*subject, *corev1.Pod) bool
 	// keepsMembers operations leave etcd healthy, and run until they are deleted.
 	keepsMembers bool
-	// endless operations could end only with the tenant's API servers, which do not run here.
+	// keepsFirstMember operations leave the first member running, although another one is unhealthy.
+	keepsFirstMember bool
+	// stopsMembers operations leave no pod.
+	stopsMembers bool
+	// endless operations could end only with a scheduler or the tenant's API servers, which do not run here.
 	endless bool
+	// isRepair operations start also while other members are unhealthy.
+	isRepair bool
 	// needsMembers operations are due only while all members are healthy.
 	needsMembers bool
+	needsPod     bool
 	needsTenant  bool
+	// members is the size of the cluster, if it matters.
+	members int32
+	// extraArgs are those of the new cluster, in JSON.
+	extraArgs string
 }
 
 var operations = map[disruption.Operation]operation{
+	disruption.Rescue: {
+		request: func(s *subject, _ string) client.Object {
+			s.crashAndResize()
+			return s.cluster()
+		},
+		started: func(s *subject, _ client.Object) bool {
+			pod := s.pod(0)
+			return s.exists(pod) && !etcdset.ReadPod(pod).NeedsResize
+		},
+		isRepair: true, needsPod: true, members: 1,
+	},
+	disruption.SpaceRecovery: {
+		request: func(s *subject, _ string) client.Object {
+			s.exhaustQuota()
+			return s.cluster()
+		},
+		started: func(s *subject, _ client.Object) bool {
+			status := s.memberStatus()
+			return status.DbSize < tightQuota-1<<20 && len(status.Errors) == 0
+		},
+		extraArgs: fmt.Sprintf(`{"name": "quota-backend-bytes", "value": "%d"}`, tightQuota),
+		isRepair:  true, needsPod: true, members: 1,
+	},
+	disruption.Drain:       drainOperation(3, 0),
+	disruption.DrainSingle: drainOperation(1, 1),
 	disruption.Rollout: {
 		request: func(s *subject, _ string) client.Object {
 			s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}`)
 			return s.cluster()
 		},
 		started: func(s *subject, _ client.Object) bool {
-			pod := s.pod(0)
-			return s.exists(pod) && slices.Contains(pod.Spec.Containers[0].Args, "--max-txn-ops=256")
+			return slices.ContainsFunc([]*corev1.Pod{s.pod(0), s.pod(1), s.pod(2)}[:s.members], func(pod *corev1.Pod) bool {
+				return s.exists(pod) && slices.Contains(pod.Spec.Containers[0].Args, "--max-txn-ops=256")
+			})
 		},
 		description: func(s *subject) string { return "the rollout of EtcdCluster " + s.key.Name },
-		holds:       func(s *subject, pod *corev1.Pod) bool { return s.isMember(pod, 0) },
+		holds: func(s *subject, pod *corev1.Pod) bool {
+			return s.isMember(pod, 0) || s.isMember(pod, 1) || s.isMember(pod, 2)
+		},
 	},
 	disruption.Membership: {
 		request: func(s *subject, _ string) client.Object {
-			s.configure(`{"members": 3}`)
+			s.configure(fmt.Sprintf(`{"members": %d}`, s.members+2))
 			return s.cluster()
 		},
-		started:     func(s *subject, _ client.Object) bool { return s.exists(s.pod(1)) },
+		started:     func(s *subject, _ client.Object) bool { return s.exists(s.pod(s.members)) },
 		description: func(s *subject) string { return "the membership change of EtcdCluster " + s.key.Name },
-		holds:       func(s *subject, pod *corev1.Pod) bool { return s.isMember(pod, 1) },
+		holds:       func(s *subject, pod *corev1.Pod) bool { return s.isMember(pod, s.members) },
+
+		keepsFirstMember: true,
 	},
 	disruption.Defragmentation: {
 		request: func(s *subject, _ string) client.Object {
 			s.fragment()
 			return s.cluster()
 		},
-		started:      func(s *subject, _ client.Object) bool { return s.fileSize() < wastedBytes },
+		started:      func(s *subject, _ client.Object) bool { return s.memberStatus().DbSize < wastedBytes },
 		needsMembers: true,
 	},
 	disruption.Restore: {
@@ -78,6 +120,7 @@ var operations = map[disruption.Operation]operation{
 		holds: func(s *subject, pod *corev1.Pod) bool {
 			return pod.Labels[agentrun.RoleLabel] == "seed" && pod.Labels[v1alpha1.EtcdClusterLabel] == s.key.Name
 		},
+		stopsMembers: true,
 	},
 	disruption.Migration: {
 		request: func(s *subject, name string) client.Object {
@@ -98,7 +141,7 @@ var operations = map[disruption.Operation]operation{
 		request:     changeTenant(`{"hibernate": true}`),
 		started:     func(s *subject, _ client.Object) bool { return !s.exists(s.pod(0)) },
 		description: func(*subject) string { return "the tenant's hibernation" },
-		endless:     true, needsTenant: true,
+		endless:     true, needsTenant: true, stopsMembers: true,
 	},
 	disruption.Upgrade: {
 		request: changeTenant(`{"version": "v1.36.3"}`),
@@ -117,7 +160,7 @@ var operations = map[disruption.Operation]operation{
 		},
 		statusField: "rotations",
 		description: func(*subject) string { return "the rotation of ca" },
-		endless:     true, needsTenant: true,
+		endless:     true, needsTenant: true, keepsFirstMember: true,
 	},
 }
 
@@ -126,6 +169,29 @@ func changeTenant(spec string) func(*subject, string) client.Object {
 		tenant := &v1alpha1.TenantCluster{ObjectMeta: s.objectMeta()}
 		s.patch(tenant, `{"spec": `+spec+`}`)
 		return tenant
+	}
+}
+
+// drainOperation drains the node of the first member, in a cluster of some size. It runs until the held member starts.
+func drainOperation(members, held int32) operation {
+	return operation{
+		request: func(s *subject, _ string) client.Object {
+			ctx, pod := s.t.Context(), s.pod(0)
+			s.must(s.kubelet.AddNode(ctx, s.key.Name))
+			s.awaitPod(pod, func() bool { return true })
+			s.must(s.client.SubResource("binding").Create(ctx, pod, &corev1.Binding{Target: corev1.ObjectReference{Name: s.key.Name}}))
+			op := &v1alpha1.NodeOperation{ObjectMeta: s.objectMeta()}
+			s.apply(op, "NodeOperation", fmt.Sprintf( // The drains of other subtests count against the limits.
+				`{"nodes": {"names": [%q]}, "limits": {"fleet": {"concurrent": 100, "perMinute": 100}}}`, s.key.Name))
+			return op
+		},
+		started: func(s *subject, o client.Object) bool { // The end of a rollout may have taken the pod off the node.
+			return drainapi.MoveOf(s.cluster()) != nil || o.(*v1alpha1.NodeOperation).Status.Phase == v1alpha1.NodeOperationSucceeded
+		},
+		// While the cluster grows, others may name that membership change instead of the move.
+		description: func(s *subject) string { return " of EtcdCluster " + s.key.Name },
+		holds:       func(s *subject, pod *corev1.Pod) bool { return s.isMember(pod, held) },
+		endless:     true, needsPod: true, keepsFirstMember: held != 0, members: members,
 	}
 }
 
@@ -162,33 +228,4 @@ func (s *subject) exists(o client.Object) bool {
 
 func (s *subject) isMember(pod *corev1.Pod, i int32) bool {
 	return client.ObjectKeyFromObject(pod) == client.ObjectKeyFromObject(s.pod(i))
-}
-
-const wastedBytes = 20 << 20
-
-// fragment leaves wastedBytes unused in the database file.
-func (s *subject) fragment() {
-	ctx := s.t.Context()
-	etcd, err := s.access.Connect(ctx, s.names.ClientURL(0))
-	s.must(err)
-	defer etcd.Close()
-	for range wastedBytes>>20 + 1 {
-		_, err := etcd.Put(ctx, "/large", strings.Repeat("x", 1<<20))
-		s.must(err)
-	}
-	deleted, err := etcd.Delete(ctx, "/large")
-	s.must(err)
-	_, err = etcd.Compact(ctx, deleted.Header.Revision, clientv3.WithCompactPhysical())
-	s.must(err)
-	_, err = etcd.Put(ctx, "/small", "") // bbolt frees pages only in a later transaction.
-	s.must(err)
-}
-
-func (s *subject) fileSize() int64 {
-	etcd, err := s.access.Connect(s.t.Context(), s.names.ClientURL(0))
-	s.must(err)
-	defer etcd.Close()
-	status, err := etcd.Status(s.t.Context(), s.names.ClientURL(0))
-	s.must(err)
-	return status.DbSize
 }

@@ -14,10 +14,12 @@ import (
 	"testing"
 
 	"golang.org/x/sync/errgroup"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
@@ -35,6 +37,9 @@ func TestOverlappingOperations(t *testing.T) {
 	t.Parallel()
 	f, kubelet := startOperator(t)
 	kubelet.Hold(func(pod *corev1.Pod) bool { return pod.Labels[agentrun.RoleLabel] == "mirror" }) // Their other end is down.
+	for i := range drainapi.GrownMembers {
+		f.must(kubelet.AddNode(t.Context(), fmt.Sprint("spare-", i)))
+	}
 	pairs := testablePairs()
 	if !*allPairs {
 		rand.New(rand.NewPCG(testseed.Get(t), 0)).Shuffle(len(pairs), reflect.Swapper(pairs))
@@ -58,22 +63,24 @@ type pair struct {
 	excluded      bool
 }
 
-func (p pair) needsTenant() bool {
-	return operations[p.first].needsTenant || operations[p.second].needsTenant
-}
-
-// isTestable reports whether the outcome can be seen without a tenant's API servers.
-func (p pair) isTestable() bool {
+// canBeSetUp reports whether one cluster can be asked for both operations.
+func (p pair) canBeSetUp() bool {
 	first, second := operations[p.first], operations[p.second]
 	switch {
-	case first.description == nil || second.request == nil:
+	case first.description == nil || second.request == nil, first.stopsMembers && second.needsPod:
 		return false
 	case p.first == disruption.Mirror && second.needsTenant: // A tenant's etcd is never a target.
 		return false
 	case p.first == disruption.Hibernation && p.second == disruption.Rollout: // No pod is left, and the tenant cannot wake.
 		return false
 	}
-	return first.keepsMembers || p.excluded && !second.needsMembers
+	return first.members == 0 || second.members == 0 || second.isRepair // Two drains would need two nodes.
+}
+
+// isTestable reports whether the outcome can be seen without a tenant's API servers.
+func (p pair) isTestable() bool {
+	first, second := operations[p.first], operations[p.second]
+	return p.canBeSetUp() && (first.keepsMembers || p.excluded && !second.needsMembers || first.keepsFirstMember && second.isRepair)
 }
 
 func testablePairs() (pairs []pair) {
@@ -91,12 +98,13 @@ func testablePairs() (pairs []pair) {
 // check requires that an excluded operation names the first one, and starts only once that has ended. Others start at once.
 func (p pair) check(s *subject) {
 	first, second := operations[p.first], operations[p.second]
-	s.createSingleMember(p.needsTenant())
+	s.createFor(first, second)
 	release := s.kubelet.Hold(func(pod *corev1.Pod) bool { return first.holds != nil && first.holds(s, pod) })
 	defer release()
 	running := first.request(s, "first")
 	s.awaitStart(p.first, running)
 	requested := second.request(s, "second")
+	defer s.discard(requested, running, s.owner)
 	if p.excluded {
 		s.awaitBlocked(p.second, requested, first.description(s))
 		if first.endless || hasFailed(requested) {
@@ -110,18 +118,31 @@ func (p pair) check(s *subject) {
 	s.awaitStart(p.second, requested)
 }
 
-func (s *subject) createSingleMember(ofTenant bool) {
-	ec := &v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta()}
+// discard deletes objects without waiting, so that their etcds leave the CPU to the next pairs.
+func (s *subject) discard(objects ...client.Object) {
+	for _, o := range objects {
+		s.must(client.IgnoreNotFound(s.client.Delete(s.t.Context(), o)))
+	}
+}
+
+// createFor creates the smallest cluster on which both operations can run.
+func (s *subject) createFor(first, second operation) {
+	ec, ofTenant := &v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta()}, first.needsTenant || second.needsTenant
+	s.members = cmp.Or(first.members, second.members, 1)
+	etcd := fmt.Sprintf(`{"version": %q, "members": %d, "extraArgs": [%s]}`, etcdtest.Version(s.t), s.members, second.extraArgs)
 	if ofTenant {
 		s.owner, s.field = &v1alpha1.TenantCluster{ObjectMeta: s.objectMeta()}, "etcd"
-		s.apply(s.owner, "TenantCluster", fmt.Sprintf(`{"version": "v1.36.2", "etcd": {"version": %q}}`, etcdtest.Version(s.t)))
+		s.apply(s.owner, "TenantCluster", `{"version": "v1.36.2", "etcd": `+etcd+`}`)
 	} else {
 		s.owner, s.field = ec, "managed"
-		s.apply(s.owner, "EtcdCluster", fmt.Sprintf(`{"managed": {"version": %q, "members": 1}}`, etcdtest.Version(s.t)))
+		s.apply(s.owner, "EtcdCluster", `{"managed": `+etcd+`}`)
 	}
 	s.awaitCondition(ec, v1alpha1.ReadyCondition, plan.ServingReason)
-	s.awaitServing(1)
+	s.awaitServing(s.members)
 	if ofTenant {
+		s.eventually(func(ctx context.Context) error { // An upgrade starts from its version.
+			return s.client.Get(ctx, client.ObjectKey{Namespace: s.names.Namespace, Name: "kube-apiserver"}, &appsv1.Deployment{})
+		})
 		s.patchStatus(s.owner, `{"initialization": {"controlPlaneInitialized": true}}`)
 	}
 }

@@ -49,6 +49,7 @@ func Start(t *testing.T, c client.Client, agent string) *Kubelet {
 	}
 	var loop sync.WaitGroup
 	loop.Go(func() { wait.UntilWithContext(t.Context(), k.sync, 250*time.Millisecond) })
+	loop.Go(func() { wait.UntilWithContext(t.Context(), k.renewLeases, heartbeatInterval) })
 	t.Cleanup(func() {
 		loop.Wait()
 		for _, p := range k.processes {
@@ -129,6 +130,18 @@ func (k *Kubelet) Wipe(names etcdnames.Cluster, ordinals ...int32) (err error) {
 	return err
 }
 
+// Crash kills the process of a pod, and leaves it in CrashLoopBackOff.
+func (k *Kubelet) Crash(pod client.ObjectKey) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, p := range k.processes {
+		if client.ObjectKeyFromObject(p.pod) == pod {
+			p.kill()
+			p.exits += maxRestarts
+		}
+	}
+}
+
 func (k *Kubelet) sync(ctx context.Context) {
 	var pods corev1.PodList
 	if k.client.List(ctx, &pods) != nil {
@@ -144,6 +157,7 @@ func (k *Kubelet) sync(ctx context.Context) {
 	}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
+		k.finishDeletion(ctx, pod)
 		if k.processes[pod.UID] == nil {
 			k.processes[pod.UID] = &process{pod: pod, dir: filepath.Join(k.dir, string(pod.UID)), mounts: map[string]string{}}
 			if pod.Spec.Subdomain != "" {
@@ -160,7 +174,9 @@ func isEtcd(pod *corev1.Pod) bool {
 	return slices.Equal(pod.Spec.Containers[0].Command, []string{"etcd"})
 }
 
-// syncPod restarts an exited process twice, and then leaves it in CrashLoopBackOff.
+// maxRestarts is how often an exited process is restarted before it stays in CrashLoopBackOff.
+const maxRestarts = 2
+
 func (k *Kubelet) syncPod(ctx context.Context, pod *corev1.Pod, p *process) {
 	p.reap()
 	status := corev1.ContainerStatus{Name: pod.Spec.Containers[0].Name, RestartCount: p.exits}
@@ -168,7 +184,7 @@ func (k *Kubelet) syncPod(ctx context.Context, pod *corev1.Pod, p *process) {
 	switch {
 	case pod.Status.Phase != corev1.PodRunning:
 		status = corev1.ContainerStatus{Name: status.Name, State: corev1.ContainerState{Terminated: p.lastExit}}
-	case p.cmd == nil && p.exits > 2:
+	case p.cmd == nil && p.exits > maxRestarts:
 		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
 	case p.cmd == nil && (k.isHeld(pod) || k.start(ctx, p) != nil):
 		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}
