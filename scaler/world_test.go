@@ -362,16 +362,14 @@ func (m *meter) stores(pod *corev1.Pod, nodes int64) {
 	}}
 }
 
-// asked wakes the scaler, and returns how often it has observed the pod. It raises no alarms before the first observation:
-// they would name only other pods, and starve the first reconcile of a ClusterScaler in the initial list, which has low priority.
+// asked wakes the scaler, and returns how often it has observed the pod.
 func (m *meter) asked(pod *corev1.Pod) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	count := m.looks[pod.Namespace+"/"+pod.Name]
-	if m.wake != nil && count > 0 {
+	if m.wake != nil {
 		m.wake()
 	}
-	return count
+	return m.looks[pod.Namespace+"/"+pod.Name]
 }
 
 // looked returns how often the scaler has observed the pod.
@@ -393,6 +391,11 @@ func (w *world) looks(t *testing.T, pod *corev1.Pod, rounds int) {
 	t.Helper()
 	first := w.meter.asked(pod)
 	eventually(t, func() string {
+		// No alarm can name this pod yet. Those for others would starve its first reconcile, which has low priority if
+		// the ClusterScaler was in the initial list.
+		if w.meter.looked(pod) == 0 {
+			return "the scaler has not observed the pod"
+		}
 		if n := w.meter.asked(pod) - first; n <= rounds {
 			return fmt.Sprintf("the scaler has looked %d times", n)
 		}
