@@ -43,6 +43,8 @@ type operation struct {
 	needsTenant  bool
 	// members is the size of the cluster, if it matters.
 	members int32
+	// heldMembers is the size that it needs to keep running while a pod is held, if that differs.
+	heldMembers int32
 	// extraArgs are those of the new cluster, in JSON.
 	extraArgs string
 }
@@ -87,6 +89,7 @@ var operations = map[disruption.Operation]operation{
 		holds: func(s *subject, pod *corev1.Pod) bool {
 			return s.isMember(pod, 0) || s.isMember(pod, 1) || s.isMember(pod, 2)
 		},
+		heldMembers: 3, // It ends when the last outdated pod is gone, even if that one's replacement is held.
 	},
 	disruption.Membership: {
 		request: func(s *subject, _ string) client.Object {

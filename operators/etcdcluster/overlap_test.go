@@ -128,7 +128,7 @@ func (s *subject) discard(objects ...client.Object) {
 // createFor creates the smallest cluster on which both operations can run.
 func (s *subject) createFor(first, second operation) {
 	ec, ofTenant := &v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta()}, first.needsTenant || second.needsTenant
-	s.members = cmp.Or(first.members, second.members, 1)
+	s.members = cmp.Or(first.heldMembers, first.members, second.members, 1)
 	etcd := fmt.Sprintf(`{"version": %q, "members": %d, "extraArgs": [%s]}`, etcdtest.Version(s.t), s.members, second.extraArgs)
 	if ofTenant {
 		s.owner, s.field = &v1alpha1.TenantCluster{ObjectMeta: s.objectMeta()}, "etcd"
