@@ -173,11 +173,14 @@ func defragment(ctx context.Context, conn *replica.Member, e agentapi.Etcd) erro
 }
 
 // defragmentEach checks all members before each one's turn, because a member stops serving while it is defragmented,
-// and another may have been restarted meanwhile.
+// and another may have been restarted meanwhile. Only a linearizable read shows that one has a leader and has caught up.
 func defragmentEach(ctx context.Context, members []*replica.Member) error {
 	for _, member := range members {
 		for _, other := range members {
 			if _, err := other.HealthyStatus(ctx); err != nil {
+				return err
+			}
+			if _, err := other.Revision(ctx); err != nil {
 				return err
 			}
 		}
