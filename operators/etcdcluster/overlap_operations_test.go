@@ -47,6 +47,8 @@ type operation struct {
 	heldMembers int32
 	// extraArgs are those of the new cluster, in JSON.
 	extraArgs string
+	// needsDedicated operations need the tenant to have the etcd that splitResources names.
+	needsDedicated bool
 }
 
 var operations = map[disruption.Operation]operation{
@@ -132,11 +134,20 @@ var operations = map[disruption.Operation]operation{
 				s.key.Name, s.importOtherEnd(name)))
 			return m
 		},
-		started: func(s *subject, o client.Object) bool { // It then waits for its target.
-			return slices.ContainsFunc(s.cluster().Status.Operations, func(c v1alpha1.EtcdOperationClaim) bool { return c.Name == o.GetName() })
-		},
+		started:      hasClaimed, // It then waits for its target.
 		description:  func(s *subject) string { return "EtcdMigration " + s.key.Name + "-first" },
 		keepsMembers: true,
+	},
+	disruption.Split: {
+		request: func(s *subject, name string) client.Object { // The tenant would create it only if its API servers ran.
+			m := &v1alpha1.EtcdMigration{ObjectMeta: inFleet(splitResources[name].ClusterName(s.key.Name))}
+			s.apply(m, "EtcdMigration", fmt.Sprintf(`{"source": {"name": %q}, "target": {"name": %q}, "resource": %q}`,
+				s.key.Name, m.Name, splitResources[name]))
+			return m
+		},
+		started:      hasClaimed, // It then waits for its preflight pod.
+		description:  func(s *subject) string { return "EtcdMigration " + splitResources["first"].ClusterName(s.key.Name) },
+		keepsMembers: true, needsTenant: true, needsDedicated: true,
 	},
 	disruption.Mirror:       mirrorOperation(`{"target": {"name": %q}, "source": {"name": %q}}`),
 	disruption.MirrorSource: mirrorOperation(`{"source": {"name": %q}, "target": {"name": %q}}`),
@@ -165,6 +176,13 @@ var operations = map[disruption.Operation]operation{
 		description: func(*subject) string { return "the rotation of ca" },
 		endless:     true, needsTenant: true, keepsFirstMember: true,
 	},
+}
+
+// splitResources are moved by the first and the second request.
+var splitResources = map[string]v1alpha1.DedicatedResource{"first": "events", "second": "leases"}
+
+func hasClaimed(s *subject, o client.Object) bool {
+	return slices.ContainsFunc(s.cluster().Status.Operations, func(c v1alpha1.EtcdOperationClaim) bool { return c.Name == o.GetName() })
 }
 
 func changeTenant(spec string) func(*subject, string) client.Object {

@@ -36,7 +36,10 @@ const parallelPairs = 6
 func TestOverlappingOperations(t *testing.T) {
 	t.Parallel()
 	f, kubelet := startOperator(t)
-	kubelet.Hold(func(pod *corev1.Pod) bool { return pod.Labels[agentrun.RoleLabel] == "mirror" }) // Their other end is down.
+	kubelet.Hold(func(pod *corev1.Pod) bool { // A mirror's other end is down, and a split would need a gateway next.
+		role := pod.Labels[agentrun.RoleLabel]
+		return pod.Labels[agentrun.NameLabel] == agentrun.Name && (role == "mirror" || role == "preflight")
+	})
 	for i := range drainapi.GrownMembers {
 		f.must(kubelet.AddNode(t.Context(), fmt.Sprint("spare-", i)))
 	}
@@ -69,8 +72,8 @@ func (p pair) canBeSetUp() bool {
 	switch {
 	case first.description == nil || second.request == nil, first.stopsMembers && second.needsPod:
 		return false
-	case p.first == disruption.Mirror && second.needsTenant: // A tenant's etcd is never a target.
-		return false
+	case (p.first == disruption.Mirror || p.second == disruption.Mirror) && (first.needsTenant || second.needsTenant):
+		return false // A tenant's etcd is never a target.
 	case p.first == disruption.Hibernation && p.second == disruption.Rollout: // No pod is left, and the tenant cannot wake.
 		return false
 	}
@@ -129,13 +132,13 @@ func (s *subject) discard(objects ...client.Object) {
 func (s *subject) createFor(first, second operation) {
 	ec, ofTenant := &v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta()}, first.needsTenant || second.needsTenant
 	s.members = cmp.Or(first.heldMembers, first.members, second.members, 1)
-	etcd := fmt.Sprintf(`{"version": %q, "members": %d, "extraArgs": [%s]}`, etcdtest.Version(s.t), s.members, second.extraArgs)
+	etcd := fmt.Sprintf(`"version": %q, "members": %d, "extraArgs": [%s]`, etcdtest.Version(s.t), s.members, second.extraArgs)
 	if ofTenant {
 		s.owner, s.field = &v1alpha1.TenantCluster{ObjectMeta: s.objectMeta()}, "etcd"
-		s.apply(s.owner, "TenantCluster", `{"version": "v1.36.2", "etcd": `+etcd+`}`)
+		s.apply(s.owner, "TenantCluster", `{"version": "v1.36.2", "etcd": {`+etcd+`, "dedicated": [`+dedicatedFor(first, second)+`]}}`)
 	} else {
 		s.owner, s.field = ec, "managed"
-		s.apply(s.owner, "EtcdCluster", `{"managed": `+etcd+`}`)
+		s.apply(s.owner, "EtcdCluster", `{"managed": {`+etcd+`}}`)
 	}
 	s.awaitCondition(ec, v1alpha1.ReadyCondition, plan.ServingReason)
 	s.awaitServing(s.members)
@@ -145,6 +148,17 @@ func (s *subject) createFor(first, second operation) {
 		})
 		s.patchStatus(s.owner, `{"initialization": {"controlPlaneInitialized": true}}`)
 	}
+}
+
+// dedicatedFor returns the resources that the operations move, in JSON.
+func dedicatedFor(first, second operation) string {
+	var resources []string
+	for name, op := range map[string]operation{"first": first, "second": second} {
+		if op.needsDedicated {
+			resources = append(resources, fmt.Sprintf("%q", splitResources[name]))
+		}
+	}
+	return strings.Join(resources, ", ")
 }
 
 // read updates an object, and returns as JSON the part of its status that reports on the operation.

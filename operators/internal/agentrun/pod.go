@@ -24,9 +24,9 @@ const FieldManager = "master-operator"
 // Labels of agent pods, besides v1alpha1.EtcdClusterLabel.
 const (
 	NameLabel = "app.kubernetes.io/name"
-	// RoleLabel is backup, drill, prepare or seed.
+	// RoleLabel is the job of the pod, such as backup, seed or migrate.
 	RoleLabel = "app.kubernetes.io/component"
-	// InstanceLabel is the name of the EtcdBackup or EtcdRestore.
+	// InstanceLabel is the name of the object that the pod works for, such as an EtcdBackup.
 	InstanceLabel = "app.kubernetes.io/instance"
 	// Name is the value of NameLabel.
 	Name = "etcd-agent"
