@@ -221,7 +221,12 @@ func (f *fixture) checkRouting(configMap *corev1.ConfigMap) {
 			return err
 		})
 	}
+	outdated, err := f.reconciler.Router(f.t.Context(), f.cluster)
+	must(f.t, err)
 	route(etcdgatewayapi.Fence{ID: "move", Prefix: "/a", Deadline: time.Now().Add(time.Hour)})
+	if acks, err := outdated.Push(f.t.Context()); !apierrors.IsConflict(err) { // A migration would take the pods for failed.
+		f.t.Errorf("pushing an outdated configuration returns %+v and %v, want a conflict", acks, err)
+	}
 	must(f.t, f.Delete(f.t.Context(), configMap))
 	f.eventually(func(ctx context.Context) error { return f.Get(ctx, client.ObjectKeyFromObject(configMap), configMap) })
 	if stored := configMap.Data[configKey]; !strings.Contains(stored, `"id":"move"`) || !strings.Contains(stored, "Events") {

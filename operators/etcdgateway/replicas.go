@@ -69,7 +69,7 @@ func (r *Reconciler) pushTo(ctx context.Context, g *gateway, pod *corev1.Pod) (s
 		return status, fmt.Errorf("it does not respond; if this persists, check its log and allow the master-operator "+
 			"to reach its port %d", etcdgatewayapi.AdminPort)
 	case status.Version != g.config.Version:
-		return status, fmt.Errorf("it has configuration %d: %s", status.Version, cmp.Or(status.Error, "that is newer"))
+		return status, fmt.Errorf("it has configuration %d: %s", status.Version, cmp.Or(status.Error, "the stored one is older"))
 	}
 	return status, nil
 }

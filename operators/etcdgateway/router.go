@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
@@ -75,13 +76,28 @@ func (r *Router) Store(ctx context.Context, routing etcdgatewayapi.Routing) erro
 }
 
 // Push sends the stored configuration to each pod that may serve, also to a terminating one. A step of
-// etcdgatewayapi.Routing is complete once every Acknowledgement has no error and shows it.
+// etcdgatewayapi.Routing is complete once every Acknowledgement has no error and shows it. It returns a conflict if a pod
+// has a newer configuration because the controller has stored one since the Router was made, such as for a new member.
 func (r *Router) Push(ctx context.Context) ([]Acknowledgement, error) {
 	// The pods are listed anew, because one that was created before the last write may have the earlier configuration.
 	if err := r.gateway.listPods(ctx, r.reconciler.Direct); err != nil {
 		return nil, err
 	}
-	return r.reconciler.push(ctx, r.gateway), nil
+	acks := r.reconciler.push(ctx, r.gateway)
+	if slices.ContainsFunc(acks, func(a Acknowledgement) bool { return a.Status.Version > r.gateway.config.Version }) {
+		return acks, r.checkCurrent(ctx)
+	}
+	return acks, nil
+}
+
+// checkCurrent returns a conflict if the stored configuration is no longer the one that the Router has.
+func (r *Router) checkCurrent(ctx context.Context) (err error) {
+	known := r.gateway.configMap
+	stored := getOwned[corev1.ConfigMap](ctx, r.reconciler.Direct, r.gateway, "", &err)
+	if stored != nil && (known == nil || stored.ResourceVersion != known.ResourceVersion) {
+		return apierrors.NewConflict(corev1.Resource("configmaps"), stored.Name, errors.New("the gateway's configuration has changed"))
+	}
+	return err
 }
 
 // Route stores a routing and pushes it. Call it again with the same routing to poll.
