@@ -162,7 +162,7 @@ func (r *Reconciler) evaluate(ctx context.Context, cs *v1alpha1.ClusterScaler, p
 func (r *Reconciler) updateRecords(
 	ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, requeue *enqueue.Requeue,
 ) error {
-	if tc := e.target.Tenant; tc != nil && !tc.Awake() { // Starting pods cannot show whether a size is right.
+	if tc := e.target.Tenant; tc != nil && tc.Status.Hibernation != nil { // Starting pods cannot show whether a size is right.
 		return nil
 	}
 	onChange := func(rec *v1alpha1.ScalingRecord, next *v1alpha1.ScalingRecordStatus) {

@@ -114,7 +114,8 @@ func (t *TenantCluster) Asleep() bool {
 	return t.Status.Hibernation != nil && t.Status.Hibernation.Phase != PhaseWaking
 }
 
-// Awake reports whether the tenant is meant to serve, and is not on its way into or out of hibernation.
+// Awake reports whether the tenant is meant to serve, and is not on its way into or out of hibernation. A tenant
+// whose hibernation waits for a migration is not awake, but serves until status.hibernation is set.
 func (t *TenantCluster) Awake() bool {
 	return t.Status.Hibernation == nil && (!t.HibernationRequested() || !t.Status.Initialization.ControlPlaneInitialized)
 }

@@ -88,7 +88,7 @@ func isServing(tc *v1alpha1.TenantCluster) bool {
 	if available == nil || available.Status != metav1.ConditionTrue && available.Reason != "CanaryFailed" {
 		return false
 	}
-	return tc.Awake() && tc.DeletionTimestamp.IsZero() && tc.Spec.ControlPlaneEndpoint != nil && tc.AddonVersion() != ""
+	return tc.Status.Hibernation == nil && tc.DeletionTimestamp.IsZero() && tc.Spec.ControlPlaneEndpoint != nil && tc.AddonVersion() != ""
 }
 
 // Reconcile brings the objects in one tenant up to date.

@@ -158,7 +158,7 @@ func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t 
 	o.records = slices.DeleteFunc(records, func(rec *v1alpha1.ScalingRecord) bool {
 		return rec.Spec.Rule == nil || rec.Spec.TargetUID != t.Tenant.UID
 	})
-	if o.policy.ListStorms != model.Off && t.Tenant.Awake() {
+	if o.policy.ListStorms != model.Off && t.Tenant.Status.Hibernation == nil {
 		o.reports, err = r.tenants.reports(ctx, t)
 		o.merged = o.reports.merged()
 		o.suspects = findStorms(o.merged.Clients, suspectSeconds)

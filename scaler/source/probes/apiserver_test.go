@@ -314,6 +314,8 @@ func listen(t *testing.T) string {
 func tells(t *testing.T, w *world) {
 	w.letIn(t)
 	w.tenant(t, "well", w.address, true)
+	hibernate := client.RawPatch(types.MergePatchType, []byte(`{"spec": {"hibernate": true}}`)) // It serves until that begins.
+	must(t, w.Patch(t.Context(), &v1alpha1.TenantCluster{Namespace: "default", Name: "well"}, hibernate))
 	w.tenant(t, "shut", closedPort(t), true)
 	w.tenant(t, "keyless", w.address, true)
 	w.tenant(t, "young", w.address, false)

@@ -54,7 +54,8 @@ func (s *Source) discover(ctx context.Context) {
 	all := map[types.NamespacedName]identity{}
 	err := s.tenants(ctx, func(tc *v1alpha1.TenantCluster) {
 		endpoint := tc.Spec.ControlPlaneEndpoint
-		if endpoint == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() || !tc.Awake() {
+		if endpoint == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() ||
+			tc.Status.Hibernation != nil {
 			return
 		}
 		if tc.Spec.Expose.SkipProbe { // The meta cluster cannot reach the endpoint by design.

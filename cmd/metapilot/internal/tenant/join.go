@@ -114,9 +114,9 @@ func checkJoinable(tc *v1alpha1.TenantCluster) error {
 	case !plan.IsExposed(tc):
 		return fmt.Errorf("tenant %s has expose.type ClusterIP, which workers outside the meta cluster cannot reach; "+
 			"create a tenant with NodePort, LoadBalancer, TLSRoute or OpenShiftRoute", tc.Name)
-	case tc.HibernationRequested():
+	case staysAsleep(tc):
 		return fmt.Errorf("tenant %s is hibernated; run metapilot wake %s -n %s", tc.Name, tc.Name, tc.Namespace)
-	case !tc.Awake():
+	case tc.Status.Hibernation != nil:
 		return fmt.Errorf("tenant %s is waking from hibernation; try again when it is Ready", tc.Name)
 	case !plan.Serving(tc.Status.Conditions) || tc.Spec.ControlPlaneEndpoint == nil:
 		return fmt.Errorf("tenant %s is not ready: %s", tc.Name, explain.TenantMessage(tc))

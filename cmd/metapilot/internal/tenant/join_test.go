@@ -21,14 +21,24 @@ func parseTenant(t *testing.T, text string) *v1alpha1.TenantCluster {
 
 func TestJoinIsRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		"spec: {expose: {type: ClusterIP}}":                                                                                   "has expose.type ClusterIP",
-		"spec: {expose: {type: NodePort}, hibernate: true}":                                                                   "is hibernated",
+		"spec: {expose: {type: ClusterIP}}": "has expose.type ClusterIP",
+		"{spec: {expose: {type: NodePort}, hibernate: true}, status: {hibernation: {phase: Hibernated}}}":                     "is hibernated",
 		"{spec: {expose: {type: NodePort}}, status: {hibernation: {phase: Waking}}}":                                          "is waking",
 		`{spec: {expose: {type: LoadBalancer}}, status: {conditions: [{type: Ready, status: "False", message: no address}]}}`: "no address",
 	} {
 		if err := checkJoinable(parseTenant(t, text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestTenantIsJoinableWhileItsHibernationWaits(t *testing.T) {
+	tc := parseTenant(t, `{spec: {expose: {type: NodePort}, hibernate: true, controlPlaneEndpoint: {host: demo, port: 6443}},
+status: {initialization: {controlPlaneInitialized: true}, conditions: [
+  {type: CertificatesAvailable, status: "True"}, {type: Available, status: "True"},
+  {type: ControlPlaneComponentsHealthy, status: "True"}, {type: KubeconfigReady, status: "True"}]}}`)
+	if err := checkJoinable(tc); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -42,11 +42,16 @@ func newTunnel(ctx context.Context, o *cli.Options, name string) (*tunnel, error
 	if err != nil {
 		return nil, err
 	}
-	if tc.HibernationRequested() {
+	if staysAsleep(tc) {
 		return nil, fmt.Errorf("tenant %s is hibernated; run metapilot wake %s -n %s", tc.Name, tc.Name, tc.Namespace)
 	}
 	portForward, err := o.PortForward()
 	return &tunnel{meta: c, tenant: tc, portForward: portForward}, err
+}
+
+// staysAsleep is false while a hibernation waits for a migration, in which the tenant serves, and once it is to wake.
+func staysAsleep(tc *v1alpha1.TenantCluster) bool {
+	return tc.HibernationRequested() && tc.Status.Hibernation != nil
 }
 
 // dial connects to a ready API server pod. It picks one for each connection, so the tunnel survives pod restarts.

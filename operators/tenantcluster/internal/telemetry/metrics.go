@@ -59,7 +59,7 @@ func RecordMetrics(ctx context.Context, cache client.Reader, tc *v1alpha1.Tenant
 		first := slices.MinFunc(all, func(a, b v1alpha1.CertificateStatus) int { return a.NotAfter.Compare(b.NotAfter.Time) })
 		series.Add(tenantNotAfter, float64(first.NotAfter.Unix()))
 	}
-	if !tc.HibernationRequested() {
+	if !tc.Asleep() {
 		addFeatureSeries(series, &tc.Status)
 	}
 	if !probe.Asked { // The API was not probed.
