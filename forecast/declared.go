@@ -197,7 +197,7 @@ var tenantFields = map[string]rule{
 	"encryption": ifElse(isRemoved, disrupts("the API servers are replaced, and Secrets are stored unencrypted"),
 		disrupts("the API servers are replaced, and stored objects are rewritten")),
 	"etcd.dedicated": disrupts("resources move between etcd clusters, and the API servers are replaced"),
-	"etcd.splitSoak": harmless("it applies to later splits"),
+	"etcd.splitSoak": harmless("it also moves the time until which a running split can be rolled back"),
 	"etcd.storage":   harmless("volumes are expanded"),
 	"expose":         harmless("its Services, routes and certificates are updated"),
 	"extraComponents": ifElse(losesItems, disrupts("an extra component is replaced or removed, and a sidecar with its API servers"),

@@ -69,6 +69,7 @@ type Etcd struct {
 	// +listType=set
 	Dedicated []DedicatedResource `json:"dedicated,omitzero"`
 	// SplitSoak is how long the main etcd keeps a resource that was split from it, for a rollback. Defaults to 1h.
+	// A change also applies to splits that are under way.
 	//
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 0s or 24h"
 	// +optional

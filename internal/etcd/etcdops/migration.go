@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // RollBackMigration sets spec.rollback of the unfinished migration between two clusters.
@@ -68,6 +70,7 @@ func AwaitSplit(
 	ctx context.Context, c client.Reader, requested *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource, progress Progress,
 ) (*v1alpha1.EtcdMigration, error) {
 	m, name := SplitMigration(requested, resource), "tenant "+requested.Name
+	var lastWait string
 	_, err := await(ctx, c, requested, name, func(string) {}, func(tc *v1alpha1.TenantCluster) (bool, error) {
 		switch err := c.Get(ctx, client.ObjectKeyFromObject(m), m); {
 		case err == nil:
@@ -77,12 +80,28 @@ func AwaitSplit(
 		case stalledMessage(tc) != "":
 			return false, fmt.Errorf("%s is stalled: %s", name, stalledMessage(tc))
 		}
+		if wait := splitWait(tc); wait != "" && wait != lastWait {
+			lastWait = wait
+			progress(wait)
+		}
 		return false, nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	return AwaitMigration(ctx, c, m, false, progress)
+}
+
+// splitWait returns the operation that keeps a tenant's split from starting, as a line of progress, or "".
+func splitWait(tc *v1alpha1.TenantCluster) string {
+	c := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReconcilingCondition)
+	switch {
+	case tc.Status.Hibernation != nil:
+		return "the split starts when the tenant has woken from hibernation"
+	case c != nil && c.Reason == "SplitWaiting":
+		return render.Sanitize(c.Message)
+	}
+	return ""
 }
 
 // AwaitSplitRollback waits until a tenant no longer has the etcd of a resource.

@@ -1472,8 +1472,9 @@ spec:
                         type: object
                     type: object
                   splitSoak:
-                    description: SplitSoak is how long the main etcd keeps a resource
-                      that was split from it, for a rollback. Defaults to 1h.
+                    description: |-
+                      SplitSoak is how long the main etcd keeps a resource that was split from it, for a rollback. Defaults to 1h.
+                      A change also applies to splits that are under way.
                     type: string
                     x-kubernetes-validations:
                     - message: must be a duration such as 0s or 24h

@@ -116,7 +116,9 @@ func unknownComponent(cs *v1alpha1.ClusterScaler, known []string, now time.Time)
 	}
 	for _, o := range cs.Spec.Overrides {
 		if o.Active(now) && !slices.Contains(known, o.Name) {
-			return fault("spec.overrides", o.Name)
+			f := fault("spec.overrides", o.Name) // It may have existed, such as the etcd of a split that was rolled back.
+			f.Message += "; or remove the entry with metapilot override --clear"
+			return f
 		}
 	}
 	return Fault{}

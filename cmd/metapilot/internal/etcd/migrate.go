@@ -22,6 +22,9 @@ var migrationModes = map[string]v1alpha1.EtcdMigrationMode{
 	"hot": v1alpha1.MigrationHot, "cold": v1alpha1.MigrationCold, "v2-to-v3": v1alpha1.MigrationV2ToV3,
 }
 
+// defaultSoak is the API's default.
+const defaultSoak = time.Hour
+
 // moveOptions are the flags that migrate and split share.
 type moveOptions struct {
 	soak             time.Duration
@@ -30,7 +33,7 @@ type moveOptions struct {
 }
 
 func (m *moveOptions) register(f *pflag.FlagSet, dryRunUsage string) {
-	cli.DurationVar(f, &m.soak, "soak", time.Hour, "How long after the cutover a rollback stays possible.")
+	cli.DurationVar(f, &m.soak, "soak", defaultSoak, "How long after the cutover a rollback stays possible.")
 	f.BoolVar(&m.dryRun, "dry-run", false, dryRunUsage)
 	f.BoolVar(&m.rollback, "rollback", false, "Return the clients to the source, with all that they have written since.")
 	m.waiting.Register(f, time.Hour)

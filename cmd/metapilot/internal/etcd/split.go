@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -32,7 +33,9 @@ func splitCommand(o *cli.Options) *cobra.Command {
 		Long: `Move one built-in resource of a running tenant into its own etcd.
 
 This adds RESOURCE, such as pods, leases, events or nodes, to spec.etcd.dedicated, and waits until
-it has moved. If Git sets that field, change it there instead.`,
+it has moved. If Git sets that field, change it there instead.
+
+--soak sets spec.etcd.splitSoak, which applies to all of the tenant's splits, also to later ones.`,
 		Example: `  metapilot etcd split demo pods -n fleet
   metapilot etcd split demo pods -n fleet --rollback`,
 		Args: cli.ExactArgs("TENANT", "RESOURCE"),
@@ -66,12 +69,13 @@ it has moved. If Git sets that field, change it there instead.`,
 }
 
 func (s *splitOptions) editTenant(cmd *cobra.Command, c client.Client, tc *v1alpha1.TenantCluster) error {
-	if err := s.checkTenant(tc); err != nil {
+	soak := durationIfSet(cmd.Flags(), "soak", s.soak)
+	if err := cmp.Or(s.checkTenant(tc), s.checkSoak(tc, soak)); err != nil {
 		return err
 	}
 	patch := client.MergeFromWithOptions(tc.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	etcd := &tc.Spec.Etcd
-	etcd.Dedicated, etcd.SplitSoak = s.dedicated(tc), cmp.Or(durationIfSet(cmd.Flags(), "soak", s.soak), etcd.SplitSoak)
+	etcd.Dedicated, etcd.SplitSoak = s.dedicated(tc), cmp.Or(soak, etcd.SplitSoak)
 	options := []client.PatchOption{client.FieldOwner(splitManager), client.FieldValidation(metav1.FieldValidationStrict)}
 	if s.dryRun {
 		options = append(options, client.DryRunAll)
@@ -96,6 +100,21 @@ func (s *splitOptions) checkTenant(tc *v1alpha1.TenantCluster) error {
 	return nil
 }
 
+// checkSoak refuses a soak that would shorten that of another split, whose end cannot be undone. soak may be nil.
+func (s *splitOptions) checkSoak(tc *v1alpha1.TenantCluster, soak *metav1.Duration) error {
+	for _, other := range tc.Spec.Etcd.Dedicated {
+		if soak != nil && soak.Duration < splitSoak(tc) && other != s.resource && !tc.DedicatedEtcdStatus(other).Routed {
+			return fmt.Errorf("--soak applies to all splits of tenant %s, and would shorten the %s in which that of %s can be "+
+				"rolled back; omit it, or first run this command for %[3]s with the same --soak", tc.Name, splitSoak(tc), other)
+		}
+	}
+	return nil
+}
+
+func splitSoak(tc *v1alpha1.TenantCluster) time.Duration {
+	return cmp.Or(tc.Spec.Etcd.SplitSoak, &metav1.Duration{Duration: defaultSoak}).Duration
+}
+
 // dedicated returns the new spec.etcd.dedicated. If the field is unset, it starts from the preset's dedicated etcds.
 func (s *splitOptions) dedicated(tc *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
 	all := append([]v1alpha1.DedicatedResource{}, tc.Spec.Etcd.Dedicated...)
@@ -114,10 +133,14 @@ func (s *splitOptions) dedicated(tc *v1alpha1.TenantCluster) []v1alpha1.Dedicate
 func (s *splitOptions) await(cmd *cobra.Command, c client.Client, tc *v1alpha1.TenantCluster) (cli.Result, error) {
 	ctx, cancel := s.waiting.Context(cmd)
 	defer cancel()
-	line := fmt.Sprintf("spec.etcd.dedicated of tenant %s is now %v.", tc.Name, tc.Spec.Etcd.Dedicated)
+	value := fmt.Sprint(tc.Spec.Etcd.Dedicated)
+	if !s.rollback {
+		value += ", with a soak of " + splitSoak(tc).String()
+	}
+	line := fmt.Sprintf("spec.etcd.dedicated of tenant %s is now %s.", tc.Name, value)
 	switch {
 	case s.dryRun:
-		line = fmt.Sprintf("Dry run: spec.etcd.dedicated of tenant %s would be %v.", tc.Name, tc.Spec.Etcd.Dedicated)
+		line = fmt.Sprintf("Dry run: spec.etcd.dedicated of tenant %s would be %s.", tc.Name, value)
 	case !s.waiting.Wait:
 	case s.rollback:
 		if err := etcdops.AwaitSplitRollback(ctx, c, tc, s.resource, cli.Progress(cmd)); err != nil {
