@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -28,8 +29,12 @@ func (u *upping) build(ctx context.Context) (err error) {
 		}
 		u.tenants = append(u.tenants, b, b.APIServerImage())
 	}
-	if len(u.tenants) == 0 {
+	switch {
+	case len(u.TenantVersions) == 0:
 		return nil
+	case len(u.tenants) == 0:
+		return fmt.Errorf("%s is a version of etcd; also give the tenants' version of Kubernetes, such as --tenant-version %s",
+			component.NewestEtcdVersion, component.SelectedVersion())
 	}
 	konnectivity, err := BuildVersion(ctx, u.store, u.r, component.KonnectivityServer, "")
 	if err != nil {
