@@ -35,6 +35,10 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 		return o, nil
 	}
 	if s.target, err = etcdaccess.Resolve(ctx, s.Client, o.Cluster); err == nil {
+		if s.isRolledBack() { // Its members and claims are deleted on purpose, so they are not observed.
+			s.target, o.Unresolved = etcdaccess.Target{}, &plan.Problem{Reason: etcdset.DeletingReason, Message: "its split was rolled back"}
+			return o, nil
+		}
 		s.access, err = member.AccessTo(ctx, s.objectReader(), s.target, s.Dialer)
 	}
 	switch {
@@ -49,6 +53,12 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	o.History = s.state.history
 	s.describeTarget(&o)
 	return o, nil
+}
+
+// isRolledBack reports whether the cluster is a dedicated etcd that its tenant is removing.
+func (s *session) isRolledBack() bool {
+	spec := s.cluster.Spec.Tenant
+	return spec != nil && s.target.Tenant != nil && s.target.Tenant.DedicatedEtcdStatus(spec.Resource).Removing
 }
 
 // withRelations returns a copy of the cluster with status.serves and RestoreInProgress set, and without deleted

@@ -62,7 +62,7 @@ func tenantInputs(tc *v1alpha1.TenantCluster) any {
 	s := &tc.Status
 	inputs := []any{tc.Spec.Etcd, s.Namespace, s.Etcd.MembersInUse, s.Etcd.RollingOut, etcdset.StopsEtcd(tc), etcdcache.TargetsOf(tc)}
 	for _, dedicated := range s.DedicatedEtcds {
-		inputs = append(inputs, dedicated.DedicatedEtcd, dedicated.MembersInUse, dedicated.RollingOut)
+		inputs = append(inputs, dedicated.DedicatedEtcd, dedicated.MembersInUse, dedicated.RollingOut, dedicated.Removing)
 	}
 	return inputs
 }

@@ -64,6 +64,7 @@ func TestRollbacks(t *testing.T) {
 		b.Kubectl("get", "etcdclusters", "-o=name"); strings.Contains(left, "-pods") {
 		t.Errorf("the split has left some of\n%s", left)
 	}
+	b.mustNotHaveReportedAnOutage("busy-pods")
 	b.etcd("migrate", b.Name, "next")
 	b.etcd("migrate", b.Name, "next", "--rollback")
 	b.mustHaveKeptLeaders()
@@ -110,5 +111,13 @@ func (b *busyTenant) mustHaveComparedObjects(migrations int) {
 	b.Helper()
 	if out := b.Kubectl("get", "etcdmigrations", "-o=jsonpath={.items[*].status.cutover.objects}"); strings.Count(out, "equal: ") != migrations {
 		b.Errorf("the comparisons of %d migrations are: %s", migrations, out)
+	}
+}
+
+func (b *busyTenant) mustNotHaveReportedAnOutage(cluster string) {
+	b.Helper()
+	events := b.Kubectl("get", "events", "--field-selector=involvedObject.kind=EtcdCluster,involvedObject.name="+cluster)
+	if !strings.Contains(events, cluster) || strings.Contains(events, "DataLost") || strings.Contains(events, "NoQuorum") {
+		b.Errorf("the events of EtcdCluster %s are:\n%s", cluster, events)
 	}
 }

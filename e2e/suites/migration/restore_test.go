@@ -56,6 +56,7 @@ func TestMigratedTenantIsSplit(t *testing.T) {
 	b.etcd("split", b.Name, "pods", "--soak=1h")
 	b.createPodAndConfigMap("c-rolled-back")
 	b.etcd("split", b.Name, "pods", "--rollback")
+	b.mustNotHaveReportedAnOutage("busy-pods")
 	b.createPodAndConfigMap("d-after-rollback")
 
 	b.etcd("split", b.Name, "pods", "--soak=0s")

@@ -151,10 +151,12 @@ func planEtcds(o Observed, in rollout.Input, p *Plan) tenant.Fault {
 }
 
 // dedicatedTemplate returns a dedicated etcd's template; nil to keep the deployed one. A new image or new flags must
-// first pass the main etcd's preflight (accepted) and run there (proven). An etcd that is down needs only the former.
+// first pass the main etcd's preflight (accepted) and run there (proven). An etcd that is down needs only the former,
+// and so does the new one of a split.
 func dedicatedTemplate(o Observed, in rollout.Input, e datastore.Etcd, main etcdset.Spec) *corev1.PodTemplateSpec {
 	pods, _ := in.DesiredTemplate(e.Name())
-	if pods == nil || e.Deployed.Spec == nil || e.Deployed.StartDigest == StartDigest(pods.Spec) {
+	isNewSplit := !e.Routed() && !o.Tenant.DedicatedEtcdStatus(e.Resource).Initialized && o.Etcd.StartDigest != ""
+	if pods == nil || e.Deployed.Spec == nil && !isNewSplit || e.Deployed.StartDigest == StartDigest(pods.Spec) {
 		return pods
 	}
 	accepted, proven := true, false

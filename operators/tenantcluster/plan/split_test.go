@@ -112,6 +112,32 @@ func TestSplit(t *testing.T) {
 	}
 }
 
+func TestNewEtcdGetsOnlyFlagsThatTheMainOneHasAccepted(t *testing.T) {
+	for spec, wantCreated := range map[string]bool{
+		"etcd: {dedicated: [pods]}": true,
+		"etcd: {dedicated: [pods], extraArgs: [{name: auto-compaction-mode, value: never}]}": false,
+	} {
+		w := worldWithPodsEtcd(t, "etcd: {dedicated: [pods]}")
+		w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{Name: "etcd-pods", Resource: "pods"}}
+		w.o.Pods = slices.DeleteFunc(w.o.Pods, func(p Pod) bool { return p.Component == "etcd-pods" })
+		w.o.DedicatedEtcd.Clusters["pods"] = ObservedEtcd{Cluster: newEtcdCluster(w.o.Tenant, "pods")}
+		w.configure(t, spec)
+		if _, created := templatesOf(Decide(w.o, w.c))["etcd-pods"]; created != wantCreated {
+			t.Errorf("%s: the StatefulSet is created: %t", spec, created)
+		}
+	}
+}
+
+func TestStalledSplitIsReportedOnTheTenant(t *testing.T) {
+	w := splitting("Soaking", true)
+	w.o.Split.Migrations["pods"].Status.Conditions = []metav1.Condition{
+		tenant.ConditionTrue(v1alpha1.StalledCondition, "GatewayUnavailable", "set its spec.gateway again"),
+	}
+	if wait := Decide(w.o, w.c).Split.wait; !strings.Contains(wait, "EtcdMigration demo-pods") || !strings.Contains(wait, "spec.gateway") {
+		t.Errorf("the split is %q", wait)
+	}
+}
+
 func TestMigratedTenantIsSplitFromTheClusterThatServesIt(t *testing.T) {
 	migrated := func() *world {
 		w := splitting("", false)

@@ -36,7 +36,7 @@ type Result struct {
 	Create *v1alpha1.EtcdMigration
 	Update []*v1alpha1.EtcdMigration
 	Added  []v1alpha1.DedicatedEtcdStatus // the records of new etcds
-	Wait   string                         // why a split does not start yet
+	Wait   string                         // why a split does not start or go on
 	Fault  tenant.Fault
 }
 
@@ -105,8 +105,20 @@ func (in Input) Plan(running disruption.Running, removing []v1alpha1.DedicatedEt
 			}
 		}
 	}
-	r.Fault = cmp.Or(r.Fault, r.addRecords(in.Tenant, removing))
+	r.Fault, r.Wait = cmp.Or(r.Fault, r.addRecords(in.Tenant, removing)), cmp.Or(in.stalledMigration(), r.Wait)
 	return r
+}
+
+// stalledMigration describes a running migration that needs a user, or returns "". It does not stall the tenant, so that
+// one cause raises one alert.
+func (in Input) stalledMigration() string {
+	for _, e := range in.Dedicated {
+		if m := in.Migrations[e.Resource]; m != nil && !m.Finished() && tenant.IsTrue(m.Status.Conditions, v1alpha1.StalledCondition) {
+			stalled := tenant.FindCondition(m.Status.Conditions, v1alpha1.StalledCondition)
+			return "waiting for EtcdMigration " + m.Name + ", which is stalled: " + stalled.Message
+		}
+	}
+	return ""
 }
 
 func maySplit(t *v1alpha1.TenantCluster) bool {
