@@ -42,7 +42,7 @@ func testMigrateAndSplit(t *testing.T, c client.Client, kubeconfig string) {
 	expect("split demo pods --rollback", "has no split of pods")
 	expect("split demo nodes --dry-run", "would be [events nodes]")
 	expect("split demo pods --wait=false", "with a soak of 1h0m0s")
-	expect("split demo nodes --soak 20s --dry-run", "would shorten the 1h0m0s in which that of pods can be rolled back")
+	expect("split demo nodes --soak 20s --dry-run", "would shorten the time to roll back pods, which is 1h0m0s")
 	expect("split demo nodes --soak 2h --dry-run", "would be [events pods nodes], with a soak of 2h0m0s")
 	expect("split demo pods --wait=false --soak 0s -o yaml", "splitSoak: 0s")
 	expect("split demo nodes --dry-run", "with a soak of 0s")

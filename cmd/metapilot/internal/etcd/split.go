@@ -104,8 +104,8 @@ func (s *splitOptions) checkTenant(tc *v1alpha1.TenantCluster) error {
 func (s *splitOptions) checkSoak(tc *v1alpha1.TenantCluster, soak *metav1.Duration) error {
 	for _, other := range tc.Spec.Etcd.Dedicated {
 		if soak != nil && soak.Duration < splitSoak(tc) && other != s.resource && !tc.DedicatedEtcdStatus(other).Routed {
-			return fmt.Errorf("--soak applies to all splits of tenant %s, and would shorten the %s in which that of %s can be "+
-				"rolled back; omit it, or first run this command for %[3]s with the same --soak", tc.Name, splitSoak(tc), other)
+			return fmt.Errorf("--soak applies to all splits of tenant %s, and would shorten the time to roll back %s, "+
+				"which is %s; omit --soak, or edit spec.etcd.splitSoak to shorten them all", tc.Name, other, splitSoak(tc))
 		}
 	}
 	return nil

@@ -49,7 +49,8 @@ func newTunnel(ctx context.Context, o *cli.Options, name string) (*tunnel, error
 	return &tunnel{meta: c, tenant: tc, portForward: portForward}, err
 }
 
-// staysAsleep is false while a hibernation waits for a migration, in which the tenant serves, and once it is to wake.
+// staysAsleep reports whether a hibernation has begun and is still requested. A tenant serves while its hibernation
+// waits for a migration.
 func staysAsleep(tc *v1alpha1.TenantCluster) bool {
 	return tc.HibernationRequested() && tc.Status.Hibernation != nil
 }
